@@ -1,7 +1,8 @@
 package io.troupe.mrc;
 
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
@@ -95,7 +96,7 @@ public final class MrcRole {
         .forEach(
             (group, name) -> {
               if (!group.equals(ReplicationGroupIdFactory.DIR)
-                  && OsdSet.ofLog(PartitionId.of(name)) == 0) {
+                  && ReplicaSet.ofLog(PartitionId.of(name)) == 0) {
                 joined.close(PartitionId.of(name));
               }
             });
@@ -146,7 +147,7 @@ public final class MrcRole {
 
   /** Keeps schedules and removals of snapshots going in volumes that no client uses. */
   private void wakeSnapshotCoordinators() {
-    for (VolumeRecord volume : dirViewCache.view().volumes()) {
+    for (RegisteredVolume volume : dirViewCache.view().volumes()) {
       PartitionId first = new PartitionId(volume.id(), 0);
       try {
         if (volume.partition(0).filter(p -> p.keepers().contains(dirViewCache.self())).isPresent()
@@ -167,7 +168,7 @@ public final class MrcRole {
   public static Map<String, SnapshotList> storedSnapshots(
       ClusterViewCache dirViewCache, Store store) {
     Map<String, SnapshotList> byVolume = new HashMap<>();
-    for (VolumeRecord volume : dirViewCache.view().volumes()) {
+    for (RegisteredVolume volume : dirViewCache.view().volumes()) {
       PartitionId first = new PartitionId(volume.id(), 0);
       try {
         if (volume.state() == VolumeRecord.State.ACTIVE

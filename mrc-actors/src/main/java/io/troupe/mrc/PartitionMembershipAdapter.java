@@ -1,6 +1,6 @@
 package io.troupe.mrc;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
@@ -35,7 +35,7 @@ record PartitionMembershipAdapter(
   }
 
   @Override
-  public List<GroupMembershipReconciler.CatalogEntry> catalogGroups(DirectoryView view) {
+  public List<GroupMembershipReconciler.CatalogEntry> catalogGroups(ClusterView view) {
     return view.volumes().stream()
         .flatMap(
             v ->

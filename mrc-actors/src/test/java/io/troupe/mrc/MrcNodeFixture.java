@@ -2,13 +2,13 @@ package io.troupe.mrc;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.Store;
@@ -102,12 +102,12 @@ public final class MrcNodeFixture implements AutoCloseable {
 
   /** Publishes a view with only these OSDs, all online. */
   public void online(OsdId... osds) {
-    List<ServiceStatus> services =
+    List<RegisteredNode> services =
         Arrays.stream(osds)
             .map(
                 o ->
-                    new ServiceStatus(
-                        new ServiceRecord(
+                    new RegisteredNode(
+                        new NodeRegistration(
                             o.node(),
                             List.of(Role.OSD),
                             "127.0.0.1:1",
@@ -122,17 +122,17 @@ public final class MrcNodeFixture implements AutoCloseable {
 
   /** Publishes a view with only this OSD, decommissioned. */
   public void decommissioned(OsdId osd) {
-    ServiceRecord before =
-        new ServiceRecord(
+    NodeRegistration before =
+        new NodeRegistration(
             osd.node(), List.of(Role.OSD), "127.0.0.1:1", Optional.empty(), 1L << 40, 1L << 40);
-    publish(List.of(new ServiceStatus(before.givenUp(), false, 0)));
+    publish(List.of(new RegisteredNode(before.givenUp(), false, 0)));
   }
 
   /** Publishes a view with the current OSDs and the newest protocol number. */
   public void upgraded() {
     ClusterViewCache dirViewCache = ClusterViewCache.get(kit.system());
     dirViewCache.publish(
-        new DirectoryView(
+        new ClusterView(
             new ViewVersion(1, ++views),
             dirViewCache.view().services(),
             List.of(),
@@ -141,16 +141,16 @@ public final class MrcNodeFixture implements AutoCloseable {
   }
 
   /** Publishes a view with the current OSDs and this volume. */
-  public void publish(VolumeRecord volume) {
+  public void publish(RegisteredVolume volume) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(kit.system());
     dirViewCache.publish(
-        new DirectoryView(
+        new ClusterView(
             new ViewVersion(1, ++views), dirViewCache.view().services(), List.of(volume)));
   }
 
-  private void publish(List<ServiceStatus> services) {
+  private void publish(List<RegisteredNode> services) {
     ViewVersion next = new ViewVersion(1, ++views);
-    ClusterViewCache.get(kit.system()).publish(new DirectoryView(next, services, List.of()));
+    ClusterViewCache.get(kit.system()).publish(new ClusterView(next, services, List.of()));
   }
 
   @Override

@@ -3,8 +3,8 @@ package io.troupe.osd;
 import io.troupe.actors.cache.CacheRequest;
 import io.troupe.actors.cache.CacheRequestCodec;
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
@@ -448,7 +448,7 @@ public final class OsdRole implements AutoCloseable {
   /**
    * Returns the bytes of data that no other OSD has, or empty if they are not counted yet. During a
    * drain the result is at least 1 while any file is still placed here, and then {@link
-   * ServiceRecord#ONLY_SHARDS} while any shard file is left.
+   * NodeRegistration#ONLY_SHARDS} while any shard file is left.
    */
   public Optional<Long> unreplicatedBytes() {
     OsdDrainer drainer = osdDrainer;
@@ -462,7 +462,7 @@ public final class OsdRole implements AutoCloseable {
     return bytes.map(
         b ->
             b == 0 && Optional.ofNullable(sets).filter(ReplicaSetHost::hasShards).isPresent()
-                ? ServiceRecord.ONLY_SHARDS
+                ? NodeRegistration.ONLY_SHARDS
                 : b);
   }
 
@@ -484,7 +484,7 @@ public final class OsdRole implements AutoCloseable {
     return ClusterViewCache.get(system)
         .view()
         .service(osd.node())
-        .filter(ServiceStatus::drains)
+        .filter(RegisteredNode::drains)
         .isPresent();
   }
 

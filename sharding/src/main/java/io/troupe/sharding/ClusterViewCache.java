@@ -2,7 +2,7 @@ package io.troupe.sharding;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.SiteDistances;
@@ -40,7 +40,7 @@ public final class ClusterViewCache implements Extension {
     return system.registerExtension(ID);
   }
 
-  public DirectoryView view() {
+  public ClusterView view() {
     return view.get();
   }
 
@@ -119,7 +119,7 @@ public final class ClusterViewCache implements Extension {
    * Fetches a view no older than this call, or fails with {@link
    * io.troupe.actors.errors.FsException} EIO if the DIR does not answer in time.
    */
-  public CompletionStage<DirectoryView> refresh() {
+  public CompletionStage<ClusterView> refresh() {
     return refresher
         .get()
         .thenApply(
@@ -130,12 +130,12 @@ public final class ClusterViewCache implements Extension {
   }
 
   /** Adopts a view unless a newer one is known. */
-  public void publish(DirectoryView received) {
+  public void publish(ClusterView received) {
     view.update(received);
   }
 
   /** Adopts a view and its policies unless a newer view is known. */
-  public void publish(DirectoryView received, ClusterPolicies policies) {
+  public void publish(ClusterView received, ClusterPolicies policies) {
     view.update(received, policies);
   }
 

@@ -3,13 +3,13 @@ package io.troupe.sharding;
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.InlineAskPattern;
 import io.troupe.actors.directory.ClusterUpdate;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.file.FileCommand;
@@ -128,7 +128,7 @@ public final class Entities {
   public static Entities start(
       ActorSystem<?> system,
       NodeId self,
-      Supplier<ServiceRecord> service,
+      Supplier<NodeRegistration> service,
       List<HostedEntitySpec<?>> hostings) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     dirViewCache.setSelf(self);
@@ -179,7 +179,7 @@ public final class Entities {
         () ->
             CompletableFuture.completedFuture(
                 new ClusterUpdate(
-                    DirectoryNews.none(dirViewCache.view().version()), Optional.empty())));
+                    ClusterViewDelta.none(dirViewCache.view().version()), Optional.empty())));
     Entities entities = new Entities(system, Optional.empty());
     entities.regions.putAll(regions);
     return entities;
@@ -516,7 +516,7 @@ public final class Entities {
     if (!osd.isSet()) {
       return Optional.of(osd.node());
     }
-    PartitionId log = OsdSet.log(osd.set());
+    PartitionId log = ReplicaSet.log(osd.set());
     Optional<PartitionRecord> group = dirViewCache.view().partition(log);
     if (group.isEmpty()) {
       askForNewer();
@@ -555,7 +555,7 @@ public final class Entities {
 
   /** The master of a partition; empty if currently unknown. */
   public Optional<NodeId> masterOf(PartitionId partition) {
-    Optional<VolumeRecord> volume = dirViewCache.view().volume(partition.volume());
+    Optional<RegisteredVolume> volume = dirViewCache.view().volume(partition.volume());
     if (presence.isEmpty() && volume.isEmpty()) {
       return Optional.of(dirViewCache.self());
     }

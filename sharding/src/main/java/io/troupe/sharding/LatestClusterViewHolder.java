@@ -2,8 +2,8 @@ package io.troupe.sharding;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.ViewVersion;
 import java.time.Duration;
@@ -24,7 +24,7 @@ public final class LatestClusterViewHolder {
   private static final Logger LOG = LoggerFactory.getLogger(LatestClusterViewHolder.class);
 
   private final LongSupplier nanoClock;
-  private volatile DirectoryView view = DirectoryView.EMPTY;
+  private volatile ClusterView view = ClusterView.EMPTY;
 
   /** Written before the view that it belongs to. */
   private volatile ClusterPolicies policies = ClusterPolicies.NONE;
@@ -44,12 +44,12 @@ public final class LatestClusterViewHolder {
   }
 
   /** The current view. */
-  public DirectoryView get() {
+  public ClusterView get() {
     return view;
   }
 
   /** Adopts a view unless a newer one is known. */
-  public synchronized void update(DirectoryView other) {
+  public synchronized void update(ClusterView other) {
     view = other.newerOf(view);
   }
 
@@ -64,7 +64,7 @@ public final class LatestClusterViewHolder {
   }
 
   /** Adopts a view and its policies unless a newer view is known. */
-  synchronized void update(DirectoryView other, ClusterPolicies itsPolicies) {
+  synchronized void update(ClusterView other, ClusterPolicies itsPolicies) {
     if (other.version().compareTo(view.version()) >= 0) {
       policies = itsPolicies;
       view = other;
@@ -72,12 +72,12 @@ public final class LatestClusterViewHolder {
   }
 
   /** Applies an update from the DIR and returns the resulting view. */
-  public DirectoryView update(DirectoryNews delta) {
+  public ClusterView update(ClusterViewDelta delta) {
     return update(new ClusterUpdate(delta, Optional.empty()));
   }
 
-  synchronized DirectoryView update(ClusterUpdate update) {
-    DirectoryNews delta = update.news();
+  synchronized ClusterView update(ClusterUpdate update) {
+    ClusterViewDelta delta = update.news();
     if (delta.version().compareTo(view.version()) >= 0) {
       confirmedAt = nanoClock.getAsLong();
     } else if (delta.since().equals(ViewVersion.NONE)
@@ -87,14 +87,14 @@ public final class LatestClusterViewHolder {
           view.version(),
           delta.version());
       confirmedAt = nanoClock.getAsLong();
-      view = DirectoryView.EMPTY;
+      view = ClusterView.EMPTY;
     }
     // Every reply repeats the table. Keeping the instance keeps what was derived from it valid.
     update
         .distances()
         .filter(published -> !published.equals(distances))
         .ifPresent(published -> distances = published);
-    DirectoryView next = view.with(delta);
+    ClusterView next = view.with(delta);
     if (!next.version().equals(view.version())) {
       // A full view without policies comes from a DIR that has none, such as a restored one.
       policies =

@@ -2,10 +2,10 @@ package io.troupe.sharding;
 
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterUpdate;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -68,7 +68,7 @@ final class NodeHeartbeatActor {
 
   /** The DIR replies with bare news while the cluster's protocol has no policies. */
   private static ClusterUpdate asUpdate(Record reply) {
-    return reply instanceof DirectoryNews news
+    return reply instanceof ClusterViewDelta news
         ? new ClusterUpdate(news, Optional.empty())
         : (ClusterUpdate) reply;
   }
@@ -93,7 +93,7 @@ final class NodeHeartbeatActor {
   static Behavior<Command> create(
       Entities entities,
       ClusterViewCache dirViewCache,
-      Supplier<ServiceRecord> service,
+      Supplier<NodeRegistration> service,
       Duration interval) {
     return Behaviors.setup(
         context -> {
@@ -154,7 +154,7 @@ final class NodeHeartbeatActor {
     if (site.isEmpty() || !ClusterFeature.SITES.isEnabled(cluster.view())) {
       return List.of();
     }
-    Map<String, List<ServiceRecord>> sites =
+    Map<String, List<NodeRegistration>> sites =
         SiteRoundTripMeter.onlineBySite(cluster.view(), cluster.policies());
     boolean measures =
         sites.getOrDefault(site, List.of()).stream()
@@ -171,13 +171,13 @@ final class NodeHeartbeatActor {
   }
 
   private static DirServiceCommand beat(
-      Supplier<ServiceRecord> service,
+      Supplier<NodeRegistration> service,
       ClusterViewCache dirViewCache,
       Supplier<NodePolicies> report,
       List<SiteDistances.Pair> roundTrips,
       ActorRef<Record> receiver) {
-    ActorRef<DirectoryNews> replyTo = receiver.narrow();
-    ServiceRecord own = service.get(); // may take a while
+    ActorRef<ClusterViewDelta> replyTo = receiver.narrow();
+    NodeRegistration own = service.get(); // may take a while
     return new DirServiceCommand.Heartbeat(
         own,
         dirViewCache.view().version(),

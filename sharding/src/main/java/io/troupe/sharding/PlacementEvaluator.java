@@ -3,11 +3,11 @@ package io.troupe.sharding;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
@@ -57,7 +57,7 @@ public final class PlacementEvaluator implements Extension {
 
   /** The OSDs of one view. */
   private record Osds(
-      List<ServiceStatus> services, List<NodePolicies> nodes, Map<NodeId, OsdInfo> byId) {}
+      List<RegisteredNode> services, List<NodePolicies> nodes, Map<NodeId, OsdInfo> byId) {}
 
   /** The latest call of a policy, and the answer of the call before. */
   private record Call(
@@ -85,18 +85,18 @@ public final class PlacementEvaluator implements Extension {
   }
 
   /** Returns the OSDs of a view as policies see them. */
-  public Map<NodeId, OsdInfo> osds(DirectoryView view, ClusterPolicies policies) {
+  public Map<NodeId, OsdInfo> osds(ClusterView view, ClusterPolicies policies) {
     return describe(view, policies).byId();
   }
 
-  private Osds describe(DirectoryView view, ClusterPolicies policies) {
+  private Osds describe(ClusterView view, ClusterPolicies policies) {
     Osds known = osds;
     if (known.services().equals(view.services()) && known.nodes().equals(policies.nodes())) {
       return known;
     }
     Map<NodeId, OsdInfo> byId = new LinkedHashMap<>();
-    for (ServiceStatus status : view.services()) {
-      ServiceRecord s = status.record();
+    for (RegisteredNode status : view.services()) {
+      NodeRegistration s = status.record();
       if (s.has(Role.OSD)) {
         byId.put(
             s.node(),
@@ -120,7 +120,7 @@ public final class PlacementEvaluator implements Extension {
    * Returns the weights for a set's members and shards. If no volume has its policy any more, any
    * OSD will do, so that the set cannot block a drain.
    */
-  public PlacementWeights weightsOfSet(DirectoryView view, ClusterPolicies policies, int set) {
+  public PlacementWeights weightsOfSet(ClusterView view, ClusterPolicies policies, int set) {
     String placement = policies.placementOfSet(set);
     return policies.isPlacementUsed(placement)
         ? weights(view, policies, placement)
@@ -133,7 +133,7 @@ public final class PlacementEvaluator implements Extension {
    *
    * @param placement as in {@link VolumePolicyNames#placement}
    */
-  public PlacementWeights weights(DirectoryView view, ClusterPolicies policies, String placement) {
+  public PlacementWeights weights(ClusterView view, ClusterPolicies policies, String placement) {
     Osds current = describe(view, policies);
     Call last = calls.get(placement);
     if (last != null && (!last.answer().isDone() || isValid(last, current))) {

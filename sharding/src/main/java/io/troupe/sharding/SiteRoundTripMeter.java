@@ -1,10 +1,10 @@
 package io.troupe.sharding;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.policy.NodeLabels;
 import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
@@ -52,14 +52,14 @@ public final class SiteRoundTripMeter {
   }
 
   /** Returns the online nodes of each site. */
-  public static Map<String, List<ServiceRecord>> onlineBySite(
-      DirectoryView view, ClusterPolicies policies) {
-    Map<String, List<ServiceRecord>> sites = new HashMap<>();
+  public static Map<String, List<NodeRegistration>> onlineBySite(
+      ClusterView view, ClusterPolicies policies) {
+    Map<String, List<NodeRegistration>> sites = new HashMap<>();
     for (NodePolicies node : policies.nodes()) {
       String site = NodeLabels.siteIn(node.labels());
       if (!site.isEmpty()) {
         view.service(node.node())
-            .filter(ServiceStatus::online)
+            .filter(RegisteredNode::online)
             .ifPresent(s -> sites.computeIfAbsent(site, name -> new ArrayList<>()).add(s.record()));
       }
     }
@@ -71,7 +71,7 @@ public final class SiteRoundTripMeter {
    *
    * @param onSample runs after each probe
    */
-  public void measure(Map<String, List<ServiceRecord>> sites, Runnable onSample) {
+  public void measure(Map<String, List<NodeRegistration>> sites, Runnable onSample) {
     begin(sites)
         .forEach(
             (site, address) -> {
@@ -84,7 +84,7 @@ public final class SiteRoundTripMeter {
             });
   }
 
-  private synchronized Map<String, String> begin(Map<String, List<ServiceRecord>> sites) {
+  private synchronized Map<String, String> begin(Map<String, List<NodeRegistration>> sites) {
     samples.keySet().retainAll(sites.keySet());
     round++;
     Map<String, String> addresses = new HashMap<>();

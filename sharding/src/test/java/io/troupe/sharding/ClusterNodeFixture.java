@@ -2,9 +2,9 @@ package io.troupe.sharding;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -124,9 +124,9 @@ final class ClusterNodeFixture implements AutoCloseable {
     }
   }
 
-  private ServiceRecord describe(Set<Role> roles) {
+  private NodeRegistration describe(Set<Role> roles) {
     List<Role> sorted = roles.stream().sorted().toList();
-    return new ServiceRecord(id, sorted, address(), StreamEndpoints.of(sorted), 100, 10);
+    return new NodeRegistration(id, sorted, address(), StreamEndpoints.of(sorted), 100, 10);
   }
 
   private static HostedEntitySpec<ReplicaCommand> replicas(int number) {
@@ -221,12 +221,12 @@ final class ClusterNodeFixture implements AutoCloseable {
     return found;
   }
 
-  DirectoryView refreshed() {
+  ClusterView refreshed() {
     return registry().refresh().toCompletableFuture().join();
   }
 
   /** Like {@link #refreshed}, but repeats a request that times out on a busy machine. */
-  DirectoryView awaitFreshView() {
+  ClusterView awaitFreshView() {
     TestConditionPoller.holds(
         "a view from the DIR",
         LIMIT,

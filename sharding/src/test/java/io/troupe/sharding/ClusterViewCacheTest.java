@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
@@ -28,8 +28,8 @@ final class ClusterViewCacheTest {
     kit.shutdownTestKit();
   }
 
-  private static DirectoryView view(long incarnation, long number) {
-    return new DirectoryView(new ViewVersion(incarnation, number), List.of(), List.of());
+  private static ClusterView view(long incarnation, long number) {
+    return new ClusterView(new ViewVersion(incarnation, number), List.of(), List.of());
   }
 
   @Test
@@ -49,7 +49,7 @@ final class ClusterViewCacheTest {
         () -> {
           dirViewCache.publish(view(1, 2));
           return CompletableFuture.completedFuture(
-              new ClusterUpdate(DirectoryNews.none(new ViewVersion(1, 1)), Optional.empty()));
+              new ClusterUpdate(ClusterViewDelta.none(new ViewVersion(1, 1)), Optional.empty()));
         });
 
     assertThat(dirViewCache.refresh().toCompletableFuture().join()).isEqualTo(view(1, 2));
@@ -78,7 +78,7 @@ final class ClusterViewCacheTest {
   private void receiveRoundTrip(long millis) {
     dirViewCache.apply(
         new ClusterUpdate(
-            DirectoryNews.none(new ViewVersion(1, 1)),
+            ClusterViewDelta.none(new ViewVersion(1, 1)),
             Optional.empty(),
             Optional.of(
                 new SiteDistances(List.of(new SiteDistances.Pair("a", "b", millis * 1_000))))));

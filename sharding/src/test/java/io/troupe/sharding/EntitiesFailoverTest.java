@@ -2,10 +2,11 @@ package io.troupe.sharding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;
@@ -54,17 +55,18 @@ final class EntitiesFailoverTest {
   void publishVolumeAndReplicaSet() {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     PartitionRecord group = PartitionRecord.first(List.of(RECIPIENT, SUCCESSOR));
-    VolumeRecord volume =
-        new VolumeRecord(FILE.volume(), "home", policy, List.of(group), VolumeRecord.State.ACTIVE);
+    RegisteredVolume volume =
+        new RegisteredVolume(
+            FILE.volume(), "home", policy, List.of(group), VolumeRecord.State.ACTIVE);
     ClusterViewCache.get(kit.system())
         .publish(
-            new DirectoryView(
+            new ClusterView(
                 new ViewVersion(1, 1),
                 List.of(),
                 List.of(volume),
                 Optional.empty(),
                 ProtocolVersions.FIRST,
-                List.of(new OsdSet(1, group))));
+                List.of(new ReplicaSet(1, group))));
     elect(RECIPIENT, 1);
   }
 

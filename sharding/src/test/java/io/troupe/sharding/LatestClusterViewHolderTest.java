@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
-import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.ViewVersion;
 import java.util.List;
 import java.util.Optional;
@@ -14,8 +14,8 @@ final class LatestClusterViewHolderTest {
   private long now = 5;
   private final LatestClusterViewHolder view = new LatestClusterViewHolder(() -> now);
 
-  private static DirectoryNews news(long sinceIncarnation, long incarnation, long number) {
-    return new DirectoryNews(
+  private static ClusterViewDelta news(long sinceIncarnation, long incarnation, long number) {
+    return new ClusterViewDelta(
         new ViewVersion(sinceIncarnation, 0),
         new ViewVersion(incarnation, number),
         List.of(),
@@ -59,7 +59,7 @@ final class LatestClusterViewHolderTest {
     view.update(news(0, 57, 900));
     for (int i = 0; i < 5; i++) {
       now += LatestClusterViewHolder.ROLLBACK_DELAY.toNanos() - 1;
-      view.update(DirectoryNews.none(known()));
+      view.update(ClusterViewDelta.none(known()));
     }
     view.update(news(0, 41, 3));
 

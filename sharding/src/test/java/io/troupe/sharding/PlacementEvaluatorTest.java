@@ -3,11 +3,11 @@ package io.troupe.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.policy.FreeSpacePlacement;
@@ -43,14 +43,14 @@ final class PlacementEvaluatorTest {
     return new NodeId(new UUID(0, n));
   }
 
-  private static DirectoryView view(long freeBytes) {
-    return new DirectoryView(
+  private static ClusterView view(long freeBytes) {
+    return new ClusterView(
         ViewVersion.NONE,
         Stream.of(1, 2, 3)
             .map(
                 n ->
-                    new ServiceStatus(
-                        new ServiceRecord(
+                    new RegisteredNode(
+                        new NodeRegistration(
                             node(n),
                             List.of(Role.OSD),
                             "h:" + n,

@@ -3,14 +3,14 @@ package io.troupe.sharding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -94,7 +94,7 @@ final class ReplicatedDirClusterTest {
         () -> {
           var unused =
               n.entities.ask(
-                  (ActorRef<Result<VolumeRecord>> r) ->
+                  (ActorRef<Result<RegisteredVolume>> r) ->
                       new DirServiceCommand.CreateVolume(
                           name, new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0), 1, r),
                   Duration.ofSeconds(1));
@@ -102,7 +102,7 @@ final class ReplicatedDirClusterTest {
         });
   }
 
-  private static boolean has(DirectoryView view, String volume) {
+  private static boolean has(ClusterView view, String volume) {
     return view.volume(volume).isPresent();
   }
 
@@ -135,14 +135,14 @@ final class ReplicatedDirClusterTest {
   }
 
   private static long online(ClusterNodeFixture n) {
-    return n.registry().view().services().stream().filter(ServiceStatus::online).count();
+    return n.registry().view().services().stream().filter(RegisteredNode::online).count();
   }
 
   @Test
   void newMasterHasFullCatalogAfterFailover() throws Exception {
     ClusterNodeFixture user = startCluster();
     create(user, "a");
-    DirectoryView before = user.awaitFreshView();
+    ClusterView before = user.awaitFreshView();
 
     long died = System.nanoTime();
     master(user).crash();
@@ -153,10 +153,10 @@ final class ReplicatedDirClusterTest {
                 && user.registry().view().version().incarnation() > incarnation(before));
     assertThat(Duration.ofNanos(System.nanoTime() - died)).isLessThan(Duration.ofSeconds(10));
 
-    DirectoryView after = user.registry().view();
+    ClusterView after = user.registry().view();
     assertThat(after.version()).isGreaterThan(before.version());
     assertThat(after.volumes()).isEqualTo(before.volumes());
-    assertThat(after.services()).hasSize(4).allMatch(ServiceStatus::online);
+    assertThat(after.services()).hasSize(4).allMatch(RegisteredNode::online);
     create(user, "b");
     ViewVersion last = user.awaitFreshView().version();
     eventually("the dead one is offline", () -> reachesDir(user) && online(user) == 3);
@@ -164,7 +164,7 @@ final class ReplicatedDirClusterTest {
     assertThat(has(user.registry().view(), "a") && has(user.registry().view(), "b")).isTrue();
   }
 
-  private static long incarnation(DirectoryView view) {
+  private static long incarnation(ClusterView view) {
     return view.version().incarnation();
   }
 

@@ -1,7 +1,7 @@
 package io.troupe.actors.cache;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteTopology;
@@ -42,7 +42,7 @@ public final class CacheLocator {
   }
 
   /** Finds the caches of a view. Those without a site form the site with the empty name. */
-  public static CacheLocator of(DirectoryView view, SiteTopology topology) {
+  public static CacheLocator of(ClusterView view, SiteTopology topology) {
     SortedMap<String, List<Cache>> bySite = new TreeMap<>();
     for (NodePolicies node :
         !ClusterFeature.SITES.isEnabled(view)

@@ -40,7 +40,7 @@ public enum ClusterFeature {
   }
 
   /** Whether all nodes of the cluster support this feature. */
-  public boolean isEnabled(DirectoryView view) {
+  public boolean isEnabled(ClusterView view) {
     return isEnabled(view.protocol());
   }
 

@@ -8,10 +8,11 @@ import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.policy.PolicyKind;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The labels and plug-ins of the nodes, and the policies of volumes and replica sets. Whatever is
- * not listed has the defaults. It belongs to a {@link DirectoryView}, and is empty before {@link
+ * not listed has the defaults. It belongs to a {@link ClusterView}, and is empty before {@link
  * ProtocolVersions#CODES}.
  */
 public record ClusterPolicies(
@@ -74,7 +75,7 @@ public record ClusterPolicies(
 
   /** Returns the sites of a volume's partition or of a replica set's log. */
   public SiteList sitesOf(PartitionId group) {
-    int set = OsdSet.ofLog(group);
+    int set = ReplicaSet.ofLog(group);
     return set == 0 ? volume(group.volume()).sites() : SiteList.inPlacement(placementOfSet(set));
   }
 
@@ -93,6 +94,11 @@ public record ClusterPolicies(
    * requires.
    */
   public List<NodeId> excludedOsds(DirectoryView view, VolumeId volume) {
+    return excludedOsds(view.internal(), volume);
+  }
+
+  @InternalApi
+  public List<NodeId> excludedOsds(ClusterView view, VolumeId volume) {
     VolumePolicyNames names = volume(volume);
     if (names.placement().isEmpty()) {
       return List.of();
@@ -104,9 +110,9 @@ public record ClusterPolicies(
             ? NodeLabels.split(VolumePolicyNames.argumentOf(policy))
             : List.of();
     return view.services().stream()
-        .map(ServiceStatus::record)
+        .map(RegisteredNode::record)
         .filter(s -> s.has(Role.OSD))
-        .map(ServiceRecord::node)
+        .map(NodeRegistration::node)
         .filter(osd -> !sites.allows(siteOf(osd)) || !node(osd).labels().containsAll(required))
         .toList();
   }
@@ -153,6 +159,11 @@ public record ClusterPolicies(
 
   /** Returns a copy in which new sets belong to a placement policy. */
   public ClusterPolicies withSets(List<OsdSet> created, String placement) {
+    return withReplicaSets(created.stream().map(OsdSet::internal).toList(), placement);
+  }
+
+  @InternalApi
+  public ClusterPolicies withReplicaSets(List<ReplicaSet> created, String placement) {
     List<OfSet> next = new ArrayList<>(sets);
     if (!placement.isEmpty()) {
       created.forEach(set -> next.add(new OfSet(set.number(), placement)));

@@ -12,12 +12,12 @@ import java.util.Optional;
  * @param distances empty before {@link ProtocolVersions#SITES}
  */
 public record ClusterUpdate(
-    DirectoryNews news,
+    ClusterViewDelta news,
     Optional<ClusterPolicies> policies,
     @AddedInLaterRelease Optional<SiteDistances> distances)
     implements KryoSerializable {
   /** Creates an update without round trips. */
-  public ClusterUpdate(DirectoryNews news, Optional<ClusterPolicies> policies) {
+  public ClusterUpdate(ClusterViewDelta news, Optional<ClusterPolicies> policies) {
     this(news, policies, Optional.empty());
   }
 }

@@ -28,31 +28,33 @@ public sealed interface DirServiceCommand {
    * @param roundTrips from the node to other sites; empty before {@link ProtocolVersions#SITES}
    */
   record Heartbeat(
-      ServiceRecord service,
+      NodeRegistration service,
       ViewVersion known,
-      ActorRef<DirectoryNews> replyTo,
+      ActorRef<ClusterViewDelta> replyTo,
       @AddedInLaterRelease Optional<Instant> clock,
       @AddedInLaterRelease Optional<NodePolicies> report,
       @AddedInLaterRelease Optional<ActorRef<ClusterUpdate>> updateTo,
       @AddedInLaterRelease List<SiteDistances.Pair> roundTrips)
       implements DirServiceCommand {
     /** Creates a heartbeat without the node's time. */
-    public Heartbeat(ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo) {
+    public Heartbeat(
+        NodeRegistration service, ViewVersion known, ActorRef<ClusterViewDelta> replyTo) {
       this(service, known, replyTo, Optional.empty());
     }
 
     /** Creates a heartbeat without labels and plug-ins. */
     public Heartbeat(
-        ServiceRecord service,
+        NodeRegistration service,
         ViewVersion known,
-        ActorRef<DirectoryNews> replyTo,
+        ActorRef<ClusterViewDelta> replyTo,
         Optional<Instant> clock) {
       this(service, known, replyTo, clock, Optional.empty(), Optional.empty(), List.of());
     }
   }
 
   /** Requests the changes since the given view. */
-  record GetNews(ViewVersion known, ActorRef<DirectoryNews> replyTo) implements DirServiceCommand {}
+  record GetNews(ViewVersion known, ActorRef<ClusterViewDelta> replyTo)
+      implements DirServiceCommand {}
 
   /**
    * Creates a volume and replies when it is usable. Fails with EEXIST if the name is taken, ENOENT
@@ -71,7 +73,7 @@ public sealed interface DirServiceCommand {
       VolumePolicy policy,
       int metadataReplicas,
       int partitions,
-      ActorRef<Result<VolumeRecord>> replyTo,
+      ActorRef<Result<RegisteredVolume>> replyTo,
       @AddedInLaterRelease long requestId,
       @AddedInLaterRelease Optional<VolumePolicyNames> policies)
       implements DirServiceCommand {
@@ -81,7 +83,7 @@ public sealed interface DirServiceCommand {
         VolumePolicy policy,
         int metadataReplicas,
         int partitions,
-        ActorRef<Result<VolumeRecord>> replyTo,
+        ActorRef<Result<RegisteredVolume>> replyTo,
         long requestId) {
       this(name, policy, metadataReplicas, partitions, replyTo, requestId, Optional.empty());
     }
@@ -92,7 +94,7 @@ public sealed interface DirServiceCommand {
         VolumePolicy policy,
         int metadataReplicas,
         int partitions,
-        ActorRef<Result<VolumeRecord>> replyTo) {
+        ActorRef<Result<RegisteredVolume>> replyTo) {
       this(name, policy, metadataReplicas, partitions, replyTo, 0);
     }
 
@@ -101,7 +103,7 @@ public sealed interface DirServiceCommand {
         String name,
         VolumePolicy policy,
         int metadataReplicas,
-        ActorRef<Result<VolumeRecord>> replyTo) {
+        ActorRef<Result<RegisteredVolume>> replyTo) {
       this(name, policy, metadataReplicas, 1, replyTo);
     }
   }

@@ -2,13 +2,14 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * The delta between two views of the DIR. It keeps heartbeat replies proportional to the rate of
  * change instead of the cluster size.
+ *
+ * <p>This is the frozen public view of {@link ClusterViewDelta}.
  *
  * @param since the oldest view that the delta applies to; {@link ViewVersion#NONE} for a full view
  * @param version the resulting view
@@ -28,8 +29,8 @@ public record DirectoryNews(
     List<VolumeRecord> volumes,
     List<VolumeId> goneVolumes,
     Optional<PartitionRecord> keepers,
-    @AddedInLaterRelease int protocol,
-    @AddedInLaterRelease List<OsdSet> sets) {
+    int protocol,
+    List<OsdSet> sets) {
   public DirectoryNews {
     sets = List.copyOf(sets);
     services = List.copyOf(services);
@@ -63,5 +64,18 @@ public record DirectoryNews(
   public static DirectoryNews none(ViewVersion known) {
     return new DirectoryNews(
         known, known, List.of(), List.of(), List.of(), List.of(), Optional.empty());
+  }
+
+  ClusterViewDelta internal() {
+    return new ClusterViewDelta(
+        since,
+        version,
+        services.stream().map(ServiceStatus::internal).toList(),
+        goneServices,
+        volumes.stream().map(VolumeRecord::internal).toList(),
+        goneVolumes,
+        keepers,
+        protocol,
+        sets.stream().map(OsdSet::internal).toList());
   }
 }

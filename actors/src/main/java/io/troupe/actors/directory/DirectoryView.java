@@ -4,18 +4,14 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 
 /**
  * A snapshot of the DIR's registry: the cluster map.
+ *
+ * <p>This is the frozen public view of {@link ClusterView}.
  *
  * @param keepers the DIR's members; empty if the DIR is not replicated
  * @param protocol the {@link ProtocolVersions} that the cluster uses
@@ -64,12 +60,7 @@ public record DirectoryView(
   }
 
   public Optional<ServiceStatus> service(NodeId node) {
-    for (ServiceStatus s : services) {
-      if (s.record().node().equals(node)) {
-        return Optional.of(s);
-      }
-    }
-    return Optional.empty();
+    return services.stream().filter(s -> s.record().node().equals(node)).findFirst();
   }
 
   /** Whether the node is registered and online. */
@@ -88,28 +79,17 @@ public record DirectoryView(
    * @param status the report of the group's master; without it, every online member counts
    */
   public long completeReplicas(PartitionRecord group, Optional<PartitionStatus> status) {
-    return status.isEmpty()
-        ? group.members().stream().filter(this::isOnline).count()
-        : status.get().members().stream()
-            .filter(m -> m.isCompleteReplica() && isOnline(m.node()))
-            .count();
+    return internal().completeReplicas(group, status);
   }
 
   /** Counts the complete online replicas of a replica set. Witnesses do not count. */
   public long completeReplicas(OsdSet set, Optional<PartitionStatus> status) {
-    return status.isPresent()
-        ? completeReplicas(set.keepers(), status)
-        : set.keepers().members().stream()
-            .filter(n -> isOnline(n) && !set.witnesses().contains(n))
-            .count();
+    return internal().completeReplicas(set.internal(), status);
   }
 
   /** Whether a set needs a witness, and has none that votes and is online. */
   public boolean lacksWitness(OsdSet set) {
-    return !set.begins()
-        && set.needsWitness()
-        && set.witnesses().stream()
-            .noneMatch(n -> isOnline(n) && set.keepers().members().contains(n));
+    return internal().lacksWitness(set.internal());
   }
 
   /**
@@ -118,10 +98,7 @@ public record DirectoryView(
    * must be decommissioned.
    */
   public boolean isLost(int set, NodeId osd) {
-    boolean mayHoldOnlyCopy = set(set).filter(OsdSet::needsWitness).isPresent();
-    return service(osd)
-        .map(s -> s.gone() && !s.online() && (!mayHoldOnlyCopy || s.record().isGivenUp()))
-        .orElse(true);
+    return internal().isLost(set, osd);
   }
 
   /**
@@ -129,11 +106,7 @@ public record DirectoryView(
    * OSDs have no vote but remain target members until they are replaced.
    */
   public boolean hasLeftForGood(OsdSet set, NodeId osd) {
-    if (!set.keepers().wanted().contains(osd)) {
-      return isLost(set.number(), osd);
-    }
-    return !set.keepers().members().contains(osd)
-        && service(osd).filter(s -> s.record().isGivenUp()).isPresent();
+    return internal().hasLeftForGood(set.internal(), osd);
   }
 
   /**
@@ -141,35 +114,20 @@ public record DirectoryView(
    * reused.
    */
   public Optional<VolumeRecord> volume(String name) {
-    return volumes.stream()
-        .filter(v -> v.name().equals(name))
-        .min(Comparator.comparing(v -> v.state() == VolumeRecord.State.REMOVING));
+    return internal().volume(name).map(RegisteredVolume::toPublic);
   }
 
   public Optional<VolumeRecord> volume(VolumeId id) {
-    for (VolumeRecord v : volumes) {
-      if (v.id().equals(id)) {
-        return Optional.of(v);
-      }
-    }
-    return Optional.empty();
+    return volumes.stream().filter(v -> v.id().equals(id)).findFirst();
   }
 
   /** Returns the membership of a volume's partition or of a replica set's log. */
   public Optional<PartitionRecord> partition(PartitionId id) {
-    int set = OsdSet.ofLog(id);
-    return set == 0
-        ? volume(id.volume()).flatMap(v -> v.partition(id.number()))
-        : set(set).map(OsdSet::keepers);
+    return internal().partition(id);
   }
 
   public Optional<OsdSet> set(int number) {
-    for (OsdSet s : sets) {
-      if (s.number() == number) {
-        return Optional.of(s);
-      }
-    }
-    return Optional.empty();
+    return sets.stream().filter(s -> s.number() == number).findFirst();
   }
 
   /** Returns the replica sets of which a node is a current or future member. */
@@ -183,15 +141,7 @@ public record DirectoryView(
    * set is changing its membership or has an offline member.
    */
   public boolean endangers(List<MemberStatus> members) {
-    return members.stream().anyMatch(m -> !m.isWhole() || isOffline(m.node()))
-        || (members.size() == 2
-            && sets.stream()
-                .map(OsdSet::keepers)
-                .anyMatch(k -> !k.isSettled() || k.members().stream().anyMatch(this::isOffline)));
-  }
-
-  private boolean isOffline(NodeId node) {
-    return service(node).filter(ServiceStatus::online).isEmpty();
+    return internal().endangers(members);
   }
 
   /** Returns the newer of two views, since replies may arrive out of order. */
@@ -201,41 +151,7 @@ public record DirectoryView(
 
   /** Applies a delta. A delta that is stale, or based on a view newer than this one, is ignored. */
   public DirectoryView with(DirectoryNews news) {
-    if (version.compareTo(news.version()) >= 0) {
-      return this;
-    }
-    if (news.since().equals(ViewVersion.NONE)) {
-      return new DirectoryView(
-          news.version(),
-          news.services(),
-          news.volumes(),
-          news.keepers(),
-          news.protocol(),
-          news.sets());
-    }
-    if (news.since().incarnation() != version.incarnation()
-        || news.since().compareTo(version) > 0) {
-      return this;
-    }
-    return new DirectoryView(
-        news.version(),
-        applyDelta(services, s -> s.record().node(), news.services(), news.goneServices()),
-        applyDelta(volumes, VolumeRecord::id, news.volumes(), news.goneVolumes()),
-        news.keepers(),
-        news.protocol(),
-        applyDelta(sets, OsdSet::number, news.sets(), List.of()));
-  }
-
-  private static <K, V> List<V> applyDelta(
-      List<V> old, Function<V, K> key, Collection<V> changes, Collection<K> gone) {
-    if (changes.isEmpty() && gone.isEmpty()) {
-      return old;
-    }
-    Map<K, V> all = new LinkedHashMap<>();
-    old.forEach(v -> all.put(key.apply(v), v));
-    changes.forEach(v -> all.put(key.apply(v), v));
-    gone.forEach(all::remove);
-    return List.copyOf(all.values());
+    return newerOf(internal().with(news.internal()).toPublic());
   }
 
   public List<ServiceStatus> online(Role role) {
@@ -244,19 +160,21 @@ public record DirectoryView(
 
   /** Returns the object stores: all OSDs that are not decommissioned, and all replica sets. */
   public Set<OsdId> stores() {
-    Set<OsdId> stores = new LinkedHashSet<>();
-    services.stream()
-        .map(ServiceStatus::record)
-        .filter(r -> r.has(Role.OSD) && !r.isGivenUp())
-        .forEach(r -> stores.add(OsdId.of(r.node())));
-    sets.forEach(set -> stores.add(set.osd()));
-    return stores;
+    return internal().stores();
   }
 
   /** Whether an OSD is online, or a replica set has a quorum. */
   public boolean canServe(OsdId store) {
-    return store.isSet()
-        ? set(store.set()).filter(s -> spare(s) >= 0).isPresent()
-        : isOnline(store.node());
+    return internal().canServe(store);
+  }
+
+  ClusterView internal() {
+    return new ClusterView(
+        version,
+        services.stream().map(ServiceStatus::internal).toList(),
+        volumes.stream().map(VolumeRecord::internal).toList(),
+        keepers,
+        protocol,
+        sets.stream().map(OsdSet::internal).toList());
   }
 }

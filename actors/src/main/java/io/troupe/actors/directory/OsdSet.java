@@ -5,16 +5,15 @@ import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Stream;
 
 /**
  * A replica set: OSDs that store the same data. To files it appears as one OSD that survives node
  * failures. Its index has a replicated log like that of a partition, and a partition id.
+ *
+ * <p>This is the frozen public view of {@link ReplicaSet}.
  *
  * @param number starts at 1
  * @param keepers the membership of the set's replication group
@@ -24,26 +23,9 @@ import java.util.stream.Stream;
  * @param witnesses the members that vote and store the index, but no blocks. A witness can be
  *     promoted to a replica; a replica has to leave the set before it can become a witness
  */
-public record OsdSet(
-    int number,
-    PartitionRecord keepers,
-    @AddedInLaterRelease boolean begins,
-    @AddedInLaterRelease List<NodeId> witnesses) {
+public record OsdSet(int number, PartitionRecord keepers, boolean begins, List<NodeId> witnesses) {
   /** The names of all sets' indices in a node's store begin with this. */
-  public static final String INDICES = "set-";
-
-  private static final int OSDS_PER_RECOVERY = 4;
-
-  /**
-   * A coded set's number is 20,000 M + 1,000 K + its rank: 24003 is the third set with the code
-   * 4+1.
-   */
-  private static final int NUMBERS_PER_PARITY = 20_000;
-
-  private static final int NUMBERS_PER_CODE = 1_000;
-
-  /** The volume id in the partition ids of set logs. No real volume has it. */
-  private static final VolumeId PSEUDO_VOLUME = new VolumeId(OsdId.ofSet(0).uuid());
+  public static final String INDICES = ReplicaSet.INDICES;
 
   public OsdSet {
     witnesses = witnesses.stream().filter(keepers.keepers()::contains).toList();
@@ -66,16 +48,12 @@ public record OsdSet(
    * @param osds the number of online OSDs
    */
   public static int healedAtOnce(int osds) {
-    return Math.max(2, osds / OSDS_PER_RECOVERY);
+    return ReplicaSet.healedAtOnce(osds);
   }
 
   /** Returns the erasure code of the set with that number, or empty if it keeps copies only. */
   public static Optional<ErasureCode> codeOf(int number) {
-    int data = number % NUMBERS_PER_PARITY / NUMBERS_PER_CODE;
-    int parity = number / NUMBERS_PER_PARITY;
-    return ErasureCode.isValid(data, parity)
-        ? Optional.of(new ErasureCode(data, parity))
-        : Optional.empty();
+    return ReplicaSet.codeOf(number);
   }
 
   /**
@@ -83,19 +61,7 @@ public record OsdSet(
    * taken.
    */
   public static OptionalInt nextNumber(List<OsdSet> known, Optional<ErasureCode> code) {
-    int base =
-        code.map(c -> c.parityShards() * NUMBERS_PER_PARITY + c.dataShards() * NUMBERS_PER_CODE)
-            .orElse(0);
-    int next =
-        1
-            + known.stream()
-                .filter(s -> codeOf(s.number).equals(code))
-                .mapToInt(OsdSet::number)
-                .max()
-                .orElse(base);
-    return next - base < (code.isPresent() ? NUMBERS_PER_CODE : NUMBERS_PER_PARITY)
-        ? OptionalInt.of(next)
-        : OptionalInt.empty();
+    return ReplicaSet.nextNumber(known.stream().map(OsdSet::internal).toList(), code);
   }
 
   /** Returns how the set protects its data. */
@@ -114,12 +80,12 @@ public record OsdSet(
 
   /** Returns the partition id of a set's log. */
   public static PartitionId log(int number) {
-    return new PartitionId(PSEUDO_VOLUME, number);
+    return ReplicaSet.log(number);
   }
 
   /** Returns the number of the set whose log has this id; 0 for a partition of a volume. */
   public static int ofLog(PartitionId partition) {
-    return partition.volume().equals(PSEUDO_VOLUME) ? partition.number() : 0;
+    return ReplicaSet.ofLog(partition);
   }
 
   public OsdSet keptBy(PartitionRecord others) {
@@ -132,9 +98,7 @@ public record OsdSet(
 
   /** Returns the target members that store blocks. */
   public List<NodeId> replicas() {
-    return witnesses.isEmpty()
-        ? keepers.wanted()
-        : keepers.wanted().stream().filter(n -> !witnesses.contains(n)).toList();
+    return internal().replicas();
   }
 
   /** Whether a node has the set's blocks, or is to get them. */
@@ -154,13 +118,10 @@ public record OsdSet(
 
   /** Returns a copy with other target members. A witness among {@code replicas} is promoted. */
   public OsdSet wanting(List<NodeId> replicas, Optional<NodeId> witness) {
-    return new OsdSet(
-        number,
-        keepers.wanting(Stream.concat(replicas.stream(), witness.stream()).distinct().toList()),
-        begins,
-        Stream.concat(witnesses.stream(), witness.stream())
-            .distinct()
-            .filter(n -> !replicas.contains(n))
-            .toList());
+    return internal().wanting(replicas, witness).toPublic();
+  }
+
+  ReplicaSet internal() {
+    return new ReplicaSet(number, keepers, begins, witnesses);
   }
 }

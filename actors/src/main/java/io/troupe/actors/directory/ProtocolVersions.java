@@ -4,7 +4,7 @@ package io.troupe.actors.directory;
  * Version numbers of the messages and stored formats, one for each release. Development builds used
  * the numbers in between, which a stopped cluster can still store. A cluster uses the highest
  * version that every node supports, including offline nodes, and never goes back ({@link
- * DirectoryView#protocol()}). A gateway-only node stops counting after {@code
+ * ClusterView#protocol()}). A gateway-only node stops counting after {@code
  * troupe.osd.replace-after} offline.
  *
  * <p>A record that only gains {@link io.troupe.actors.schema.AddedInLaterRelease} components needs

@@ -1,13 +1,14 @@
 package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.schema.AddedInLaterRelease;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * A node's registration, repeated in every heartbeat. A record without roles marks a decommissioned
  * node.
+ *
+ * <p>This is the frozen public view of {@link NodeRegistration}.
  *
  * @param address {@code host:port} of the node's Artery transport
  * @param stream present on an OSD once it is listening; the DIR ignores its earlier heartbeats
@@ -32,25 +33,23 @@ public record ServiceRecord(
     Optional<StreamEndpoint> stream,
     long capacityBytes,
     long freeBytes,
-    @AddedInLaterRelease Optional<Build> build,
-    @AddedInLaterRelease String zone,
-    @AddedInLaterRelease Optional<Long> onlyHere,
-    @AddedInLaterRelease Optional<Long> filesOnlyHere,
-    @AddedInLaterRelease int damagedObjects,
-    @AddedInLaterRelease int requestPort,
-    @AddedInLaterRelease Optional<String> stays,
-    @AddedInLaterRelease int loadMibPerSecond,
-    @AddedInLaterRelease int officePort,
-    @AddedInLaterRelease Optional<String> storageFault) {
-  /** An OSD with less than a tenth of its space free joins a set only if no other OSD can. */
-  private static final int MIN_FREE_DIVISOR = 10;
+    Optional<Build> build,
+    String zone,
+    Optional<Long> onlyHere,
+    Optional<Long> filesOnlyHere,
+    int damagedObjects,
+    int requestPort,
+    Optional<String> stays,
+    int loadMibPerSecond,
+    int officePort,
+    Optional<String> storageFault) {
 
   /**
    * The {@link #onlyHere} of a draining OSD that has no files left, but still has shard files. No
    * real size has this value. It is positive because a client without erasure codes takes 0 to mean
    * that the OSD can be stopped.
    */
-  public static final long ONLY_SHARDS = 2;
+  public static final long ONLY_SHARDS = NodeRegistration.ONLY_SHARDS;
 
   public ServiceRecord {
     roles = List.copyOf(roles);
@@ -269,7 +268,7 @@ public record ServiceRecord(
 
   /** Whether the node has enough free space to take further replicas. */
   public boolean hasRoom() {
-    return freeBytes > capacityBytes / MIN_FREE_DIVISOR;
+    return internal().hasRoom();
   }
 
   /** Returns the newest {@link ProtocolVersions} that the node supports. */
@@ -296,5 +295,25 @@ public record ServiceRecord(
    */
   public boolean hasOnlyShards() {
     return onlyHere.filter(bytes -> bytes == ONLY_SHARDS).isPresent();
+  }
+
+  NodeRegistration internal() {
+    return new NodeRegistration(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        build,
+        zone,
+        onlyHere,
+        filesOnlyHere,
+        damagedObjects,
+        requestPort,
+        stays,
+        loadMibPerSecond,
+        officePort,
+        storageFault);
   }
 }

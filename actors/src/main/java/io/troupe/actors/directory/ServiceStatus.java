@@ -1,9 +1,10 @@
 package io.troupe.actors.directory;
 
-import io.troupe.actors.schema.AddedInLaterRelease;
 
 /**
  * A registered node as the DIR sees it.
+ *
+ * <p>This is the frozen public view of {@link RegisteredNode}.
  *
  * @param online whether the last heartbeat is recent enough
  * @param silentMillis time since the last heartbeat
@@ -15,9 +16,9 @@ public record ServiceStatus(
     ServiceRecord record,
     boolean online,
     long silentMillis,
-    @AddedInLaterRelease long clockAheadSeconds,
-    @AddedInLaterRelease boolean drains,
-    @AddedInLaterRelease boolean gone) {
+    long clockAheadSeconds,
+    boolean drains,
+    boolean gone) {
   /** Creates the status of a node that is neither draining nor lost. */
   public ServiceStatus(
       ServiceRecord record, boolean online, long silentMillis, long clockAheadSeconds) {
@@ -39,5 +40,10 @@ public record ServiceStatus(
     return now == gone
         ? this
         : new ServiceStatus(record, online, silentMillis, clockAheadSeconds, drains, now);
+  }
+
+  RegisteredNode internal() {
+    return new RegisteredNode(
+        record.internal(), online, silentMillis, clockAheadSeconds, drains, gone);
   }
 }

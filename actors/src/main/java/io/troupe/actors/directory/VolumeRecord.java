@@ -4,13 +4,15 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * A volume's entry in the DIR's catalog.
+ *
+ * <p>This is the frozen public view of {@link RegisteredVolume}.
  *
  * @param partitions indexed by partition number; the first holds the root directory
  */
@@ -48,9 +50,7 @@ public record VolumeRecord(
 
   /** Returns a copy with one partition's membership replaced. */
   public VolumeRecord with(int number, PartitionRecord partition) {
-    List<PartitionRecord> next = new ArrayList<>(partitions);
-    next.set(number, partition);
-    return new VolumeRecord(id, name, policy, next, state);
+    return internal().with(number, partition).toPublic();
   }
 
   public VolumeRecord with(VolumePolicy other) {
@@ -59,5 +59,11 @@ public record VolumeRecord(
 
   public VolumeRecord in(State next) {
     return new VolumeRecord(id, name, policy, partitions, next);
+  }
+
+  /** Returns the registry's record, with defaults for what this view does not show. */
+  @InternalApi
+  public RegisteredVolume internal() {
+    return new RegisteredVolume(id, name, policy, partitions, state);
   }
 }

@@ -13,20 +13,21 @@ import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
@@ -262,11 +263,11 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         260,
         Role.class,
         StreamEndpoint.class,
-        ServiceRecord.class,
-        ServiceStatus.class,
-        VolumeRecord.class,
+        NodeRegistration.class,
+        RegisteredNode.class,
+        RegisteredVolume.class,
         VolumeRecord.State.class,
-        DirectoryNews.class,
+        ClusterViewDelta.class,
         DirServiceCommand.Heartbeat.class,
         DirServiceCommand.GetNews.class,
         DirServiceCommand.CreateVolume.class,
@@ -292,7 +293,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
     r.addAll(
         290,
         SessionEvent.FileGone.class,
-        OsdSet.class,
+        ReplicaSet.class,
         DirServiceCommand.DrainOsd.class,
         DirServiceCommand.MakeSets.class,
         DirServiceCommand.ChangeDurability.class);

@@ -3,12 +3,12 @@ package io.troupe.actors.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.id.FileId;
@@ -32,12 +32,12 @@ final class CacheLocatorTest {
 
   /** Node i is in the i-th of the sites, and has a cache of i GiB. The locator runs in site b. */
   private static CacheLocator locator(SiteDistances distances, String... sites) {
-    List<ServiceStatus> services = new ArrayList<>();
+    List<RegisteredNode> services = new ArrayList<>();
     List<NodePolicies> labels = new ArrayList<>();
     for (int i = 0; i < sites.length; i++) {
       services.add(
-          new ServiceStatus(
-              new ServiceRecord(node(i), List.of(Role.OSD), "test", Optional.empty(), 0, 0),
+          new RegisteredNode(
+              new NodeRegistration(node(i), List.of(Role.OSD), "test", Optional.empty(), 0, 0),
               true,
               0));
       labels.add(
@@ -47,11 +47,11 @@ final class CacheLocatorTest {
               List.of()));
     }
     return CacheLocator.of(
-        new DirectoryView(
-            DirectoryView.EMPTY.version(),
+        new ClusterView(
+            ClusterView.EMPTY.version(),
             services,
             List.of(),
-            DirectoryView.EMPTY.keepers(),
+            ClusterView.EMPTY.keepers(),
             ProtocolVersions.RELEASE_0_3),
         new SiteTopology("b", ClusterPolicies.NONE.withNodes(labels), distances));
   }

@@ -3,8 +3,8 @@ package io.troupe.actors.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import java.util.ArrayList;
@@ -72,35 +72,35 @@ class RedundancyTest {
 
   @Test
   void theNumberOfASetNamesItsCode() {
-    List<OsdSet> sets = new ArrayList<>();
+    List<ReplicaSet> sets = new ArrayList<>();
     for (int round = 0; round < 2; round++) {
       for (Optional<ErasureCode> code :
           Stream.concat(CODES.stream().map(Optional::of), Stream.of(Optional.<ErasureCode>empty()))
               .toList()) {
-        int number = OsdSet.nextNumber(sets, code).orElseThrow();
+        int number = ReplicaSet.nextNumber(sets, code).orElseThrow();
         sets.add(set(number));
 
-        assertThat(OsdSet.codeOf(number)).isEqualTo(code);
-        assertThat(OsdSet.ofLog(OsdSet.log(number)))
+        assertThat(ReplicaSet.codeOf(number)).isEqualTo(code);
+        assertThat(ReplicaSet.ofLog(ReplicaSet.log(number)))
             .isEqualTo(OsdId.ofSet(number).set())
             .isEqualTo(number);
       }
     }
 
     assertThat(sets)
-        .extracting(OsdSet::number)
+        .extracting(ReplicaSet::number)
         .doesNotHaveDuplicates()
         .contains(1, 2, 24_001, 56_002);
   }
 
   @Test
   void theNumbersOfOneCodeDoNotRunIntoThoseOfAnother() {
-    assertThat(OsdSet.nextNumber(List.of(set(24_999)), Optional.of(new ErasureCode(4, 1))))
+    assertThat(ReplicaSet.nextNumber(List.of(set(24_999)), Optional.of(new ErasureCode(4, 1))))
         .isEmpty();
-    assertThat(OsdSet.nextNumber(List.of(set(19_999)), Optional.empty())).isEmpty();
+    assertThat(ReplicaSet.nextNumber(List.of(set(19_999)), Optional.empty())).isEmpty();
   }
 
-  private static OsdSet set(int number) {
-    return new OsdSet(number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))));
+  private static ReplicaSet set(int number) {
+    return new ReplicaSet(number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))));
   }
 }

@@ -97,7 +97,8 @@ public final class CodingClientMain implements Callable<Integer> {
       throws InterruptedException {
     try {
       return Optional.of(
-              CodedSetsReport.fetch(troupe, troupe.awaitWithRetry(troupe.admin()::status), goals))
+              CodedSetsReport.fetch(
+                  troupe, troupe.awaitWithRetry(troupe.admin()::clusterView), goals))
           .filter(report -> report.unanswered().isEmpty());
     } catch (FsException | CommandFailedException e) {
       return Optional.empty();

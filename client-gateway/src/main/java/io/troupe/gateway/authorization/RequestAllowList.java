@@ -1,7 +1,7 @@
 package io.troupe.gateway.authorization;
 
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -179,7 +179,7 @@ final class RequestAllowList {
   static boolean isToCodedSet(ClientRequestEnvelope.ToReplica request) {
     return request.command() instanceof ReplicaCommand.Coding
         && request.osd().isSet()
-        && OsdSet.codeOf(request.osd().set()).isPresent()
+        && ReplicaSet.codeOf(request.osd().set()).isPresent()
         && request.file().equals(ReplicaCommand.Coding.file(request.osd().set()));
   }
 

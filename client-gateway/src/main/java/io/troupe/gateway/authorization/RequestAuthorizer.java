@@ -4,7 +4,7 @@ import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -416,8 +416,8 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   /** Returns the reply as the client may see it. */
   static Object filterReply(
       ClientKeyPermissions grant, ClientRequestEnvelope command, Object reply) {
-    if (reply instanceof DirectoryNews n && grant.place().isPresent()) {
-      return new DirectoryNews(
+    if (reply instanceof ClusterViewDelta n && grant.place().isPresent()) {
+      return new ClusterViewDelta(
           n.since(),
           n.version(),
           n.services(),

@@ -1,7 +1,7 @@
 package io.troupe.gateway.authorization;
 
 import io.troupe.actors.access.ClientKeyPermissions;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.VolumeId;
@@ -37,7 +37,7 @@ record VolumeAuthorization(
         ? Optional.empty()
         : Optional.of(
             new VolumeAuthorization(
-                cluster.view().volume(volume).map(VolumeRecord::name).orElse(""),
+                cluster.view().volume(volume).map(RegisteredVolume::name).orElse(""),
                 policy,
                 registry.find(AuthorizationPolicy.class, policy)));
   }

@@ -2,7 +2,7 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.access.ClientKeyPermissions;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.security.TlsContext;
@@ -77,7 +77,7 @@ final class ClientCredentials implements AutoCloseable {
   }
 
   /** Starts automatic renewal. A local node renews its own key, and login keys are not renewed. */
-  void startRenewal(Supplier<DirectoryView> view) {
+  void startRenewal(Supplier<ClusterView> view) {
     renewal =
         TlsKeyFile.of(config)
             .filter(file -> tlsContext.key().isPresent())

@@ -1,6 +1,6 @@
 package io.troupe.gateway.client;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -19,15 +19,15 @@ final class ClusterViewFetcher {
   private ClusterViewFetcher() {}
 
   /** Fails with an {@link FsException}, which is EIO if the DIR does not answer. */
-  static CompletionStage<DirectoryView> fetch(
-      Supplier<CompletionStage<DirectoryView>> attempt, Timer timer) {
+  static CompletionStage<ClusterView> fetch(
+      Supplier<CompletionStage<ClusterView>> attempt, Timer timer) {
     return new RetryExecutor(timer, TIMEOUT)
         .whileUnanswered(
             () -> attempt.get().thenApply(Result::ok).exceptionally(ClusterViewFetcher::failed))
         .thenApply(Result::orThrow);
   }
 
-  private static Result<DirectoryView> failed(Throwable failure) {
+  private static Result<ClusterView> failed(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (!(cause instanceof FsException e)) {
       return Result.failed(

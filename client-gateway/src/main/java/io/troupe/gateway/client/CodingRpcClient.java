@@ -1,7 +1,7 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -63,7 +63,7 @@ record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
   }
 
   CompletionStage<Result<CodingStatus>> status(int set, int codeBelow) {
-    if (OsdSet.codeOf(set).isEmpty()) {
+    if (ReplicaSet.codeOf(set).isEmpty()) {
       return AsyncResultCombinators.failed(
           Errno.EINVAL, "replica set " + set + " has no erasure code");
     }

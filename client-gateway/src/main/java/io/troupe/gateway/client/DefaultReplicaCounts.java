@@ -1,10 +1,10 @@
 package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
@@ -42,8 +42,8 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
   }
 
   /** Returns the part of a view that is in a volume's sites. */
-  static DirectoryView inSites(DirectoryView view, SiteList sites, SiteTopology topology) {
-    return new DirectoryView(
+  static ClusterView inSites(ClusterView view, SiteList sites, SiteTopology topology) {
+    return new ClusterView(
         view.version(),
         view.services().stream()
             .filter(s -> sites.allows(topology.siteOf(s.record().node())))
@@ -58,7 +58,7 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
    * Returns the counts for a list of several sites: one copy for each entry. A single site only
    * says where the usual copies go.
    */
-  DefaultReplicaCounts forSites(SiteList sites, DirectoryView view, SiteTopology topology) {
+  DefaultReplicaCounts forSites(SiteList sites, ClusterView view, SiteTopology topology) {
     int entries = sites.names().size();
     return entries < 2
         ? this
@@ -70,14 +70,14 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
    * Returns the metadata replicas that a list of sites needs: one for each entry, rounded up to an
    * odd number if there is an MRC for it.
    */
-  static int minMetadataReplicas(SiteList sites, DirectoryView view, SiteTopology topology) {
+  static int minMetadataReplicas(SiteList sites, ClusterView view, SiteTopology topology) {
     int entries = sites.names().size();
     if (entries < 2) {
       return 1;
     }
     List<String> mrcs =
         view.services().stream()
-            .map(ServiceStatus::record)
+            .map(RegisteredNode::record)
             .filter(s -> s.has(Role.MRC))
             .map(s -> topology.siteOf(s.node()))
             .toList();
@@ -85,7 +85,7 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
     return addsOne ? entries + 1 : entries;
   }
 
-  int dataReplicas(VolumePolicy policy, DirectoryView view) {
+  int dataReplicas(VolumePolicy policy, ClusterView view) {
     if (!policy.hasDefaultReplicas()) {
       return policy.replicas();
     }
@@ -94,7 +94,7 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
   }
 
   /** Odd, because an even group tolerates no more failures than the next smaller one. */
-  int metadataReplicas(VolumePolicy policy, DirectoryView view) {
+  int metadataReplicas(VolumePolicy policy, ClusterView view) {
     if (metadata.isPresent()) {
       return metadata.getAsInt();
     }
@@ -112,17 +112,17 @@ record DefaultReplicaCounts(OptionalInt data, OptionalInt metadata) {
   }
 
   /** Offline nodes count: a reboot must not silently leave a new volume with one replica. */
-  private static boolean hasThreeHosts(DirectoryView view) {
+  private static boolean hasThreeHosts(ClusterView view) {
     return view.services().stream()
-            .map(ServiceStatus::record)
+            .map(RegisteredNode::record)
             .filter(s -> s.has(Role.OSD) || s.has(Role.MRC) || s.has(Role.DIR))
-            .map(ServiceRecord::host)
+            .map(NodeRegistration::host)
             .distinct()
             .count()
         >= FAULT_TOLERANT_COUNT;
   }
 
-  private static long count(DirectoryView view, Role role) {
+  private static long count(ClusterView view, Role role) {
     return view.services().stream()
         .filter(s -> s.record().has(role) && !(role == Role.OSD && s.drains()))
         .count();

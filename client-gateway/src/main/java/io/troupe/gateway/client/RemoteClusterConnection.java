@@ -2,7 +2,7 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.serialization.KryoSerializer;
@@ -102,7 +102,7 @@ final class RemoteClusterConnection implements AutoCloseable {
   static RemoteClusterConnection connect(
       String addresses, Config config, GatewaySettings settings, boolean hasSessions) {
     SeedAddresses seeds = new SeedAddresses(addresses);
-    List<String> nodes = seeds.candidates(DirectoryView.EMPTY);
+    List<String> nodes = seeds.candidates(ClusterView.EMPTY);
     if (nodes.stream().allMatch(node -> NodeAddresses.socket(node).isUnresolved())) {
       throw new FsException(
           Errno.EIO,
@@ -120,7 +120,7 @@ final class RemoteClusterConnection implements AutoCloseable {
       GatewaySettings settings,
       boolean hasSessions,
       boolean abortOnNewKey) {
-    List<String> nodes = seeds.candidates(DirectoryView.EMPTY);
+    List<String> nodes = seeds.candidates(ClusterView.EMPTY);
     ClientCredentials key = ClientCredentials.of(config, nodes);
     RemoteClusterConnection remote = new RemoteClusterConnection(seeds, key, settings, hasSessions);
     boolean connected = false;
@@ -224,7 +224,7 @@ final class RemoteClusterConnection implements AutoCloseable {
   /** Probes the nodes; blocks for some seconds. */
   private Diagnosis diagnose() {
     String none = "no node answers at " + seeds.describe();
-    Optional<String> listening = firstListening(seeds.candidates(DirectoryView.EMPTY));
+    Optional<String> listening = firstListening(seeds.candidates(ClusterView.EMPTY));
     String address = listening.orElseGet(seeds::last);
     InetSocketAddress socket = NodeAddresses.socket(address);
     if (socket.isUnresolved()) {

@@ -1,8 +1,8 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -32,10 +32,10 @@ final class RetryingVolumeCreator {
 
   /** Sends the request. */
   interface Request {
-    CompletionStage<Result<VolumeRecord>> send(DirectoryView view, long requestId);
+    CompletionStage<Result<RegisteredVolume>> send(ClusterView view, long requestId);
   }
 
-  private final Supplier<CompletionStage<DirectoryView>> views;
+  private final Supplier<CompletionStage<ClusterView>> views;
   private final Request request;
   private final long requestId = UUID.randomUUID().getLeastSignificantBits(); // never 0
   private final LongSupplier nanos;
@@ -49,14 +49,14 @@ final class RetryingVolumeCreator {
   private volatile boolean mayExist;
 
   RetryingVolumeCreator(
-      Supplier<CompletionStage<DirectoryView>> views, Request request, LongSupplier nanos) {
+      Supplier<CompletionStage<ClusterView>> views, Request request, LongSupplier nanos) {
     this.views = views;
     this.request = request;
     this.nanos = nanos;
     this.deadline = nanos.getAsLong() + TIMEOUT.toNanos();
   }
 
-  CompletionStage<Result<VolumeRecord>> run() {
+  CompletionStage<Result<RegisteredVolume>> run() {
     return views
         .get()
         .thenCompose(this::send)
@@ -64,9 +64,9 @@ final class RetryingVolumeCreator {
         .thenCompose(this::finishOrRepeat);
   }
 
-  private CompletionStage<Result<VolumeRecord>> send(DirectoryView view) {
+  private CompletionStage<Result<RegisteredVolume>> send(ClusterView view) {
     isRepeatable = ClusterFeature.RESILIENCE.isEnabled(view);
-    CompletableFuture<Result<VolumeRecord>> answer =
+    CompletableFuture<Result<RegisteredVolume>> answer =
         request.send(view, requestId).toCompletableFuture().copy();
     return (isRepeatable
             ? answer.completeOnTimeout(
@@ -74,25 +74,26 @@ final class RetryingVolumeCreator {
             : answer)
         .thenApply(
             result -> {
-              if (result instanceof Result.Failed<VolumeRecord> f && f.errno() == Errno.EIO) {
+              if (result instanceof Result.Failed<RegisteredVolume> f && f.errno() == Errno.EIO) {
                 mayExist = true;
               }
               return result;
             });
   }
 
-  private static Result<VolumeRecord> failure(Throwable failure) {
+  private static Result<RegisteredVolume> failure(Throwable failure) {
     return failure.getCause() instanceof FsException e
         ? Result.failed(e.errno() == Errno.ETIMEDOUT ? Errno.EIO : e.errno(), e.detail())
         : unanswered();
   }
 
-  private static Result<VolumeRecord> unanswered() {
+  private static Result<RegisteredVolume> unanswered() {
     return Result.failed(Errno.EIO, "the DIR did not answer in time");
   }
 
-  private CompletionStage<Result<VolumeRecord>> finishOrRepeat(Result<VolumeRecord> result) {
-    if (!(result instanceof Result.Failed<VolumeRecord>(Errno errno, String detail))
+  private CompletionStage<Result<RegisteredVolume>> finishOrRepeat(
+      Result<RegisteredVolume> result) {
+    if (!(result instanceof Result.Failed<RegisteredVolume>(Errno errno, String detail))
         || (errno != Errno.EIO && errno != Errno.EAGAIN)) {
       return CompletableFuture.completedFuture(result);
     }

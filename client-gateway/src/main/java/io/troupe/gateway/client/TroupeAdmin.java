@@ -6,11 +6,13 @@ import com.typesafe.config.Config;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
@@ -49,6 +51,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The calls of {@link TroupeClient} that only the DIR answers: status, volumes and membership. They
@@ -134,7 +137,7 @@ public final class TroupeAdmin implements AutoCloseable {
           return AsyncResultCombinators.then(
               sites.isEmpty() ? AsyncResultCombinators.ok(SiteTopology.NONE) : askSites(view),
               topology -> {
-                DirectoryView nodes = DefaultReplicaCounts.inSites(view, sites, topology);
+                ClusterView nodes = DefaultReplicaCounts.inSites(view, sites, topology);
                 DefaultReplicaCounts defaults = configured.forSites(sites, nodes, topology);
                 VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, nodes));
                 int metadata =
@@ -145,7 +148,8 @@ public final class TroupeAdmin implements AutoCloseable {
                             name, decided, metadata, partitions, r, id, named));
               });
         };
-    return unwrap(new RetryingVolumeCreator(cluster::refresh, request, clock::nanos).run());
+    return unwrap(new RetryingVolumeCreator(cluster::refresh, request, clock::nanos).run())
+        .thenApply(RegisteredVolume::toPublic);
   }
 
   /**
@@ -238,7 +242,7 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#changeDurability(String, MetadataDurability)}. */
   public CompletionStage<Done> changeDurability(String volume, MetadataDurability durability) {
     CompletionStage<Result<Done>> changed =
-        freshView()
+        clusterView()
             .thenCompose(
                 view ->
                     cluster.askDirectory(
@@ -249,7 +253,7 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#changeAudit(String, boolean)}. */
   public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
     return unwrap(
-        freshView()
+        clusterView()
             .thenCompose(
                 view -> VolumeFeatureSwitch.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
   }
@@ -263,7 +267,7 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<Done> changePolicy(String volume, PolicyKind kind, String policy) {
     return unwrap(
-        freshView()
+        clusterView()
             .thenCompose(
                 view -> {
                   if (!ClusterFeature.CODES_AND_POLICIES.isEnabled(view)) {
@@ -289,7 +293,7 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<Done> changeSites(String volume, SiteList sites) {
     return unwrap(
-        freshView()
+        clusterView()
             .thenCompose(
                 view -> {
                   if (!ClusterFeature.SITES.isEnabled(view)) {
@@ -313,10 +317,10 @@ public final class TroupeAdmin implements AutoCloseable {
   }
 
   /** Returns 0 for an unknown volume, which the DIR then refuses. */
-  private CompletionStage<Integer> rootRedundancyNumber(DirectoryView view, String volume) {
+  private CompletionStage<Integer> rootRedundancyNumber(ClusterView view, String volume) {
     return view.volume(volume)
         .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
-        .map(v -> rootRedundancy(v).thenApply(Redundancy::number))
+        .map(v -> rootRedundancy(v.toPublic()).thenApply(Redundancy::number))
         .orElseGet(() -> CompletableFuture.completedFuture(0));
   }
 
@@ -324,10 +328,10 @@ public final class TroupeAdmin implements AutoCloseable {
    * Returns the sites of the nodes and the round trips between them, without a site of this client.
    */
   public CompletionStage<SiteTopology> sites() {
-    return unwrap(freshView().thenCompose(this::askSites));
+    return unwrap(clusterView().thenCompose(this::askSites));
   }
 
-  private CompletionStage<Result<SiteTopology>> askSites(DirectoryView view) {
+  private CompletionStage<Result<SiteTopology>> askSites(ClusterView view) {
     return !ClusterFeature.SITES.isEnabled(view)
         ? AsyncResultCombinators.ok(SiteTopology.NONE)
         : cluster.askDirectory(DirServiceCommand.GetSites::new);
@@ -390,7 +394,7 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<ClusterPolicies> policies() {
     return unwrap(
-        freshView()
+        clusterView()
             .thenCompose(
                 view ->
                     !ClusterFeature.CODES_AND_POLICIES.isEnabled(view)
@@ -400,7 +404,7 @@ public final class TroupeAdmin implements AutoCloseable {
 
   /** See {@link TroupeClient#volumes()}. */
   public CompletionStage<List<VolumeRecord>> volumes() {
-    return freshView().thenApplyAsync(DirectoryView::volumes);
+    return clusterView().thenApplyAsync(view -> view.toPublic().volumes());
   }
 
   /**
@@ -423,10 +427,12 @@ public final class TroupeAdmin implements AutoCloseable {
 
   /** See {@link TroupeClient#status()}. */
   public CompletionStage<DirectoryView> status() {
-    return freshView().thenApplyAsync(view -> view);
+    return clusterView().thenApplyAsync(ClusterView::toPublic);
   }
 
-  CompletionStage<DirectoryView> freshView() {
+  /** Like {@link #status}, for Troupe's own tools. Dependent stages must not block. */
+  @InternalApi
+  public CompletionStage<ClusterView> clusterView() {
     return ClusterViewFetcher.fetch(cluster::refresh, Timer.ofCommonPool(clock));
   }
 

@@ -4,10 +4,12 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -74,6 +76,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.annotation.InternalApi;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -275,14 +278,14 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   private void report() {
-    DirectoryView view = cluster.view();
+    ClusterView view = cluster.view();
     open.forEach((fs, actors) -> actors.gateway().deliver(() -> report(fs, view)));
     remote.ifPresent(o -> o.port().refresh());
     sessions.ifPresent(s -> s.tick(this::replaceSessions));
   }
 
   /** Does a volume's periodic work, in its gateway actor. */
-  private void report(VolumeFileSystem fs, DirectoryView view) {
+  private void report(VolumeFileSystem fs, ClusterView view) {
     boolean removed = isRemoved(view, fs.volume());
     if (removed && !fs.isDone() && open.containsKey(fs)) {
       LOG.warn("volume={} event=removed effect=\"calls on it fail with ESTALE\"", fs.volume());
@@ -331,8 +334,8 @@ public final class TroupeClient implements AutoCloseable {
     return session;
   }
 
-  private static boolean isRemoved(DirectoryView view, VolumeId volume) {
-    return !view.equals(DirectoryView.EMPTY)
+  private static boolean isRemoved(ClusterView view, VolumeId volume) {
+    return !view.equals(ClusterView.EMPTY)
         && view.volumes().stream().noneMatch(v -> v.id().equals(volume));
   }
 
@@ -415,7 +418,7 @@ public final class TroupeClient implements AutoCloseable {
   public CompletionStage<Done> removeEmptyVolume(String name) {
     CompletionStage<Result<Done>> retired =
         admin
-            .freshView()
+            .clusterView()
             .thenCompose(
                 view ->
                     view.volume(name)
@@ -495,6 +498,12 @@ public final class TroupeClient implements AutoCloseable {
     return admin.status();
   }
 
+  /** Like {@link #status}, for Troupe's own tools. Dependent stages must not block. */
+  @InternalApi
+  public CompletionStage<ClusterView> clusterView() {
+    return admin.clusterView();
+  }
+
   /** Opens a volume, which the caller must close. Fails with ENOENT if it does not exist. */
   public CompletionStage<TroupeVolume> openVolume(String name) {
     return openVolume(name, Consistency.STRICT);
@@ -513,7 +522,7 @@ public final class TroupeClient implements AutoCloseable {
   /** Opens a volume as an inode-based file system with the given read consistency. */
   public CompletionStage<VolumeFileSystem> openFileSystem(String name, Consistency consistency) {
     return admin
-        .freshView()
+        .clusterView()
         .thenComposeAsync(
             view ->
                 view.volume(name)
@@ -555,7 +564,7 @@ public final class TroupeClient implements AutoCloseable {
         directory, WriteBackQueueFileStore.idFor(volume, cluster.grant()));
   }
 
-  private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {
+  private synchronized VolumeFileSystem fileSystem(RegisteredVolume v, Consistency consistency) {
     CompletableFuture<VolumeFileSystem> created = new CompletableFuture<>();
     ActorRef<SessionEvent> session =
         session(

@@ -3,8 +3,8 @@ package io.troupe.gateway.data;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -46,7 +46,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
   }
 
   private static int dataShards(OsdId osd) {
-    return osd.isSet() ? OsdSet.codeOf(osd.set()).map(ErasureCode::dataShards).orElse(1) : 1;
+    return osd.isSet() ? ReplicaSet.codeOf(osd.set()).map(ErasureCode::dataShards).orElse(1) : 1;
   }
 
   /**
@@ -60,10 +60,10 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
 
   /** One full member makes a replica set refuse writes, unless that member is offline. */
   private boolean hasFreeSpace(OsdId osd, long bytes) {
-    DirectoryView view = cluster.view();
+    ClusterView view = cluster.view();
     List<NodeId> nodes =
         osd.isSet()
-            ? view.set(osd.set()).map(OsdSet::replicas).orElse(List.of())
+            ? view.set(osd.set()).map(ReplicaSet::replicas).orElse(List.of())
             : List.of(osd.node());
     return nodes.stream()
         .flatMap(node -> view.service(node).stream())

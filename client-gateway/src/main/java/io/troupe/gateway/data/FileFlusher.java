@@ -5,7 +5,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -326,7 +326,7 @@ public final class FileFlusher {
     if (!osd.isSet()) {
       return RESEND_INTERVAL;
     }
-    Duration usual = cluster.distanceTo(OsdSet.log(osd.set())).extend(SET_FIRST_RESEND, 2);
+    Duration usual = cluster.distanceTo(ReplicaSet.log(osd.set())).extend(SET_FIRST_RESEND, 2);
     Duration least = waited.compareTo(usual) < 0 ? usual : SET_MIN_RESEND;
     return Duration.ofNanos(
         Math.clamp(waited.toNanos() / RESEND_DIVISOR, least.toNanos(), RESEND_INTERVAL.toNanos()));

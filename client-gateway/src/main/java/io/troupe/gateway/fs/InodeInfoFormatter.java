@@ -3,7 +3,7 @@ package io.troupe.gateway.fs;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -103,7 +103,7 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
                   width == 1 ? "not striped" : "striped over " + width + " " + columns));
       replica.osds().stream()
           .filter(OsdId::isSet)
-          .flatMap(osd -> OsdSet.codeOf(osd.set()).stream())
+          .flatMap(osd -> ReplicaSet.codeOf(osd.set()).stream())
           .distinct()
           .forEach(
               code ->

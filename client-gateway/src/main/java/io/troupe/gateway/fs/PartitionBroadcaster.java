@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -19,7 +19,7 @@ record PartitionBroadcaster(VolumeId volume, ClusterRpcClient cluster) {
     return cluster
         .view()
         .volume(volume)
-        .map(VolumeRecord::partitionIds)
+        .map(RegisteredVolume::partitionIds)
         .orElse(List.of(new PartitionId(volume, 0)));
   }
 

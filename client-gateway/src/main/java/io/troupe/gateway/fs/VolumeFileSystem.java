@@ -9,7 +9,7 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -531,7 +531,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Done>> prepareReplicas(int copies) {
     return gateway.call(
         () -> {
-          Optional<VolumeRecord> known = cluster.view().volume(volume);
+          Optional<RegisteredVolume> known = cluster.view().volume(volume);
           if (copies == 1 || known.isEmpty()) {
             return done();
           }

@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ProtocolVersions;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -68,7 +68,7 @@ public final class VolumeQuotas {
     return stage.toCompletableFuture().join().orThrow();
   }
 
-  private VolumeRecord record() {
+  private RegisteredVolume record() {
     if (!ClusterFeature.ACCESS_CONTROL.isEnabled(cluster.view())) {
       await(UpgradeRequired.refusal());
     }
@@ -240,7 +240,7 @@ public final class VolumeQuotas {
    * quota makes the directory a {@linkplain #enclose subtree}.
    */
   public void set(Account account, Amount limit) throws InterruptedException {
-    VolumeRecord volumeRecord = record();
+    RegisteredVolume volumeRecord = record();
     if (account.kind() == Account.Kind.DIRECTORY && !limit.isNone()) {
       enclose(account.id());
     }

@@ -2,9 +2,9 @@ package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.UsableSpace;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -119,15 +119,16 @@ final class VolumeUsageCollector {
         usages -> {
           Set<NodeId> excluded =
               usages.stream().flatMap(u -> u.excludedOsds().stream()).collect(Collectors.toSet());
-          List<ServiceRecord> osds =
+          List<NodeRegistration> osds =
               cluster.view().online(Role.OSD).stream()
-                  .map(ServiceStatus::record)
+                  .map(RegisteredNode::record)
                   .filter(osd -> !excluded.contains(osd.node()))
                   .toList();
           Redundancy redundancy = redundancy(usages);
           return new VolumeStatistics(
-              UsableSpace.of(redundancy, osds.stream().map(ServiceRecord::capacityBytes).toList()),
-              UsableSpace.of(redundancy, osds.stream().map(ServiceRecord::freeBytes).toList()),
+              UsableSpace.of(
+                  redundancy, osds.stream().map(NodeRegistration::capacityBytes).toList()),
+              UsableSpace.of(redundancy, osds.stream().map(NodeRegistration::freeBytes).toList()),
               usages.stream().mapToLong(VolumeUsage::inodes).sum());
         });
   }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.io;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -43,7 +43,7 @@ public final class ObjectStreamIo implements ObjectIo {
   public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
     Optional<NodeId> node = cluster.nodeOf(osd);
-    Optional<ServiceStatus> status = node.flatMap(cluster.view()::service);
+    Optional<RegisteredNode> status = node.flatMap(cluster.view()::service);
     Optional<StreamEndpoint> endpoint = status.flatMap(s -> s.record().stream());
     if (endpoint.isEmpty()
         || !status.get().online()
@@ -113,7 +113,7 @@ public final class ObjectStreamIo implements ObjectIo {
 
   @Override
   public boolean isAlive(OsdId osd) {
-    DirectoryView view = cluster.view();
+    ClusterView view = cluster.view();
     // The remaining members of a set without a quorum answer pings, but none of them can serve.
     boolean lacksMajority =
         osd.isSet() && view.set(osd.set()).filter(s -> view.spare(s) < 0).isPresent();

@@ -1,7 +1,7 @@
 package io.troupe.gateway.io;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * @param view supplies the DIR's latest view
  */
 record ReadRedirectFollower(
-    Supplier<DirectoryView> view, SiteTopology sites, ObjectStreamClient streams) {
+    Supplier<ClusterView> view, SiteTopology sites, ObjectStreamClient streams) {
   /**
    * Applies in the queue and again at the OSD. It suffices for a disk that is not overloaded, and
    * is short compared with the wait for an unreachable OSD.
@@ -118,7 +118,7 @@ record ReadRedirectFollower(
   private Optional<StreamEndpoint> endpoint(NodeId member) {
     return view.get()
         .service(member)
-        .filter(ServiceStatus::online)
+        .filter(RegisteredNode::online)
         .flatMap(s -> s.record().stream());
   }
 

@@ -1,7 +1,7 @@
 package io.troupe.gateway.metadata;
 
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.VolumeUsage;
@@ -100,7 +100,7 @@ final class BoundedStalenessReader {
                 cluster
                     .view()
                     .volume(volume)
-                    .map(VolumeRecord::partitionIds)
+                    .map(RegisteredVolume::partitionIds)
                     .orElse(List.of())
                     .forEach(partition -> triggerCatchUp(partition, own));
               });

@@ -1,8 +1,8 @@
 package io.troupe.gateway.rpc;
 
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -53,7 +53,7 @@ public final class ClientRequestRouter {
 
   private final ClientConnectionDependencies context;
   private final KryoSerializer serializer;
-  private final Supplier<DirectoryView> view;
+  private final Supplier<ClusterView> view;
   private final NodeDialer dialer;
   private final NodeConnectionPool pool;
   private final ClientMasterLocationCache masters = new ClientMasterLocationCache();
@@ -67,14 +67,14 @@ public final class ClientRequestRouter {
 
   /** Connects on demand. */
   public ClientRequestRouter(
-      ClientConnectionDependencies context, Supplier<DirectoryView> view, SeedAddresses seeds) {
+      ClientConnectionDependencies context, Supplier<ClusterView> view, SeedAddresses seeds) {
     this(sink -> new LegacyFallbackNodeDialer(context, sink), context, view, seeds);
   }
 
   ClientRequestRouter(
       Function<Consumer<SessionEventEnvelope>, NodeDialer> dialers,
       ClientConnectionDependencies context,
-      Supplier<DirectoryView> view,
+      Supplier<ClusterView> view,
       SeedAddresses seeds) {
     this.context = context;
     this.serializer = context.serializer();

@@ -4,8 +4,8 @@ import com.typesafe.config.Config;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
@@ -89,7 +89,7 @@ public final class ClientSiteLocator {
   }
 
   /** Called with each refreshed view, about every second. */
-  void onView(DirectoryView view, Supplier<CompletionStage<Result<SiteTopology>>> fetch) {
+  void onView(ClusterView view, Supplier<CompletionStage<Result<SiteTopology>>> fetch) {
     if (ClusterFeature.SITES.isEnabled(view) && beginFetch(view)) {
       var unused =
           fetch
@@ -104,13 +104,13 @@ public final class ClientSiteLocator {
     }
   }
 
-  private synchronized boolean beginFetch(DirectoryView view) {
+  private synchronized boolean beginFetch(ClusterView view) {
     if (isFetching) {
       return false;
     }
     List<RunningNode> online =
         view.services().stream()
-            .filter(ServiceStatus::online)
+            .filter(RegisteredNode::online)
             .map(s -> new RunningNode(s.record().node(), s.record().build()))
             .toList();
     if (!online.equals(fetchedFor)) {
@@ -122,7 +122,7 @@ public final class ClientSiteLocator {
     return isFetching;
   }
 
-  private synchronized void fetched(DirectoryView view, Optional<SiteTopology> answer) {
+  private synchronized void fetched(ClusterView view, Optional<SiteTopology> answer) {
     isFetching = false;
     if (answer.isEmpty()) {
       return;

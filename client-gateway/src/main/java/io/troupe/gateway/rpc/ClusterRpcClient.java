@@ -1,8 +1,8 @@
 package io.troupe.gateway.rpc;
 
 import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.SiteTopology;
@@ -112,7 +112,7 @@ public interface ClusterRpcClient {
   }
 
   /** The newest view of the DIR that this process has. */
-  DirectoryView view();
+  ClusterView view();
 
   /** This client's site, the sites of the nodes, and the round trips between them. */
   default SiteTopology topology() {
@@ -133,7 +133,7 @@ public interface ClusterRpcClient {
     return new NetworkDistance(topology().distances().longest());
   }
 
-  CompletionStage<DirectoryView> refresh();
+  CompletionStage<ClusterView> refresh();
 
   /** Returns the mailbox of the actor in which this port's replies complete. */
   default GatewayMailbox mailbox() {
@@ -145,13 +145,13 @@ public interface ClusterRpcClient {
    * the error is permanent, because retries would be futile and would block an unmount.
    */
   default <T> Optional<CompletionStage<Result<T>>> refusal(PartitionId partition) {
-    DirectoryView view = view();
+    ClusterView view = view();
     Optional<PartitionRecord> record =
         view.volume(partition.volume())
             .filter(v -> v.state() != VolumeRecord.State.REMOVING)
             .flatMap(v -> v.partition(partition.number()));
     if (record.isEmpty()) {
-      return view.equals(DirectoryView.EMPTY)
+      return view.equals(ClusterView.EMPTY)
           ? Optional.empty()
           : Optional.of(unreachable(Errno.ESTALE, "the volume was removed"));
     }

@@ -1,8 +1,8 @@
 package io.troupe.gateway.rpc;
 
 import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -113,7 +113,7 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   }
 
   @Override
-  public DirectoryView view() {
+  public ClusterView view() {
     return delegate.view();
   }
 
@@ -123,7 +123,7 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   }
 
   @Override
-  public CompletionStage<DirectoryView> refresh() {
+  public CompletionStage<ClusterView> refresh() {
     return mailbox.pipeIn(delegate.refresh());
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.gateway.rpc;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -120,7 +120,7 @@ public record InNodeRpcClient(
   }
 
   @Override
-  public DirectoryView view() {
+  public ClusterView view() {
     return dirViewCache.view();
   }
 
@@ -130,7 +130,7 @@ public record InNodeRpcClient(
   }
 
   @Override
-  public CompletionStage<DirectoryView> refresh() {
+  public CompletionStage<ClusterView> refresh() {
     return dirViewCache.refresh();
   }
 }

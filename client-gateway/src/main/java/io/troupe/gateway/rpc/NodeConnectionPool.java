@@ -1,6 +1,6 @@
 package io.troupe.gateway.rpc;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
@@ -81,7 +81,7 @@ final class NodeConnectionPool {
 
   private final NodeDialer dialer;
   private final SeedAddresses seeds;
-  private final Supplier<DirectoryView> view;
+  private final Supplier<ClusterView> view;
   private final Map<Object, Slot> slots = new ConcurrentHashMap<>();
 
   /** Former gateways, which may still answer requests that cannot be repeated. */
@@ -97,7 +97,7 @@ final class NodeConnectionPool {
   private final AtomicBoolean isUnreachable = new AtomicBoolean();
   private volatile boolean closed;
 
-  NodeConnectionPool(NodeDialer dialer, SeedAddresses seeds, Supplier<DirectoryView> view) {
+  NodeConnectionPool(NodeDialer dialer, SeedAddresses seeds, Supplier<ClusterView> view) {
     this.dialer = dialer;
     this.seeds = seeds;
     this.view = view;

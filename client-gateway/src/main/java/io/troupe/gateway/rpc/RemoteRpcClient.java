@@ -1,9 +1,9 @@
 package io.troupe.gateway.rpc;
 
 import io.troupe.actors.access.ClientKeyPermissions;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
@@ -251,7 +251,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
   }
 
   @Override
-  public DirectoryView view() {
+  public ClusterView view() {
     return view.get();
   }
 
@@ -276,8 +276,8 @@ public final class RemoteRpcClient implements ClusterRpcClient {
   }
 
   @Override
-  public CompletionStage<DirectoryView> refresh() {
-    CompletionStage<DirectoryNews> answer =
+  public CompletionStage<ClusterView> refresh() {
+    CompletionStage<ClusterViewDelta> answer =
         ask(
             DIR,
             r ->
@@ -287,7 +287,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             List.of());
     return answer.thenApply(
         news -> {
-          DirectoryView updated = view.update(news);
+          ClusterView updated = view.update(news);
           sites.ifPresent(
               locator ->
                   locator.onView(

@@ -1,7 +1,7 @@
 package io.troupe.gateway.rpc;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.sharding.NodeAddresses;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,13 +65,13 @@ public final class SeedAddresses {
   }
 
   /** Returns the addresses to try, in order. */
-  public List<String> candidates(DirectoryView view) {
+  public List<String> candidates(ClusterView view) {
     SequencedSet<String> all = new LinkedHashSet<>();
     all.add(last);
     all.addAll(seeds);
     List<String> others = new ArrayList<>();
     view.services().stream()
-        .filter(ServiceStatus::online)
+        .filter(RegisteredNode::online)
         .map(s -> s.record().address())
         .filter(address -> !all.contains(address))
         .forEach(others::add);

@@ -1,7 +1,7 @@
 package io.troupe.gateway.snapshot;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -27,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * @param view fixes which stores must answer, and which are {@linkplain #offlineStores offline}
  */
-record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
+record ObjectStoreScanner(SnapshotRpcClient rpc, ClusterView view) {
   /** Bounds the memory of a page to about 64 MiB. Each further page scans the stores again. */
   static final int FILES_PER_PAGE = 1 << 20;
 
@@ -125,7 +125,7 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, DirectoryView view) {
 
   /** Uses the current view, because a migration may have a target that {@link #view} lacks. */
   private List<OsdId> storesToScan() {
-    DirectoryView now = rpc.cluster().view();
+    ClusterView now = rpc.cluster().view();
     return now.stores().stream()
         .filter(store -> now.canServe(store) || view.canServe(store))
         .toList();

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.io.Timer;
@@ -30,12 +30,10 @@ final class ClusterViewFetcherTest {
         }
       };
 
-  private DirectoryView refresh(int failures, Exception failure) {
+  private ClusterView refresh(int failures, Exception failure) {
     return ClusterViewFetcher.fetch(
             () ->
-                attempts++ < failures
-                    ? failedFuture(failure)
-                    : completedFuture(DirectoryView.EMPTY),
+                attempts++ < failures ? failedFuture(failure) : completedFuture(ClusterView.EMPTY),
             timer)
         .toCompletableFuture()
         .join();
@@ -43,7 +41,7 @@ final class ClusterViewFetcherTest {
 
   @Test
   void outlastsAFailoverOfTheDir() {
-    assertThat(refresh(2, new TimeoutException())).isSameAs(DirectoryView.EMPTY);
+    assertThat(refresh(2, new TimeoutException())).isSameAs(ClusterView.EMPTY);
   }
 
   @Test

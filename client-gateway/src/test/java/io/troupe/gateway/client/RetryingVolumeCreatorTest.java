@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
@@ -33,20 +33,20 @@ final class RetryingVolumeCreatorTest {
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
 
-  private static DirectoryView cluster(int nodes, int hosts, int online, int protocol) {
-    List<ServiceStatus> services = new ArrayList<>();
+  private static ClusterView cluster(int nodes, int hosts, int online, int protocol) {
+    List<RegisteredNode> services = new ArrayList<>();
     for (int n = 0; n < nodes; n++) {
       var service =
-          new ServiceRecord(
+          new NodeRegistration(
               new NodeId(new UUID(0, n)),
               List.of(Role.MRC, Role.OSD),
               "h" + (n % hosts) + ":" + n,
               Optional.empty(),
               1,
               1);
-      services.add(new ServiceStatus(service, n < online, 0));
+      services.add(new RegisteredNode(service, n < online, 0));
     }
-    return new DirectoryView(ViewVersion.NONE, services, List.of(), Optional.empty(), protocol);
+    return new ClusterView(ViewVersion.NONE, services, List.of(), Optional.empty(), protocol);
   }
 
   @ParameterizedTest
@@ -72,7 +72,7 @@ final class RetryingVolumeCreatorTest {
                 ConfigFactory.parseString(setting).atPath("troupe.volume")));
     VolumePolicy policy =
         (chosen == 0 ? POLICY : POLICY.withReplicas(chosen)).with(MetadataDurability.ALWAYS);
-    DirectoryView view = cluster(5, hosts, online, ProtocolVersions.NEWEST);
+    ClusterView view = cluster(5, hosts, online, ProtocolVersions.NEWEST);
 
     assertThat(defaults.dataReplicas(policy, view)).isEqualTo(data);
     assertThat(defaults.metadataReplicas(policy, view)).isEqualTo(metadata);
@@ -112,8 +112,8 @@ final class RetryingVolumeCreatorTest {
   @Test
   void saysThatAnUnansweredRequestMayHaveSucceeded() {
     AtomicLong nanos = new AtomicLong();
-    Result<VolumeRecord> unanswered = Result.failed(Errno.EIO, "no answer");
-    Result<VolumeRecord> expected =
+    Result<RegisteredVolume> unanswered = Result.failed(Errno.EIO, "no answer");
+    Result<RegisteredVolume> expected =
         Result.failed(Errno.EIO, "no answer; the volume may still be created: see troupe lsvol");
     var creator =
         new RetryingVolumeCreator(
@@ -124,7 +124,7 @@ final class RetryingVolumeCreatorTest {
             },
             nanos::get);
 
-    Result<VolumeRecord> result = creator.run().toCompletableFuture().join();
+    Result<RegisteredVolume> result = creator.run().toCompletableFuture().join();
 
     assertThat(result).isEqualTo(expected);
   }

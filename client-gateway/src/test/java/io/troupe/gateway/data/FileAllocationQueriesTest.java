@@ -2,13 +2,13 @@ package io.troupe.gateway.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -30,20 +30,20 @@ final class FileAllocationQueriesTest {
   private static final NodeId THIRD = new NodeId(new UUID(0, 3));
   private static final long CAPACITY_BYTES = 1L << 40;
 
-  private static ServiceStatus osd(NodeId node, long freeBytes, boolean isOnline) {
-    return new ServiceStatus(
-        new ServiceRecord(
+  private static RegisteredNode osd(NodeId node, long freeBytes, boolean isOnline) {
+    return new RegisteredNode(
+        new NodeRegistration(
             node, List.of(Role.OSD), "h:1", Optional.empty(), CAPACITY_BYTES, freeBytes),
         isOnline,
         0);
   }
 
   /** Asks about a set whose master and second member are empty. */
-  private static boolean hasAmpleSpace(ServiceStatus third, List<NodeId> witnesses) {
-    OsdSet set =
-        new OsdSet(1, PartitionRecord.first(List.of(MASTER, SECOND, THIRD)), false, witnesses);
-    DirectoryView view =
-        new DirectoryView(
+  private static boolean hasAmpleSpace(RegisteredNode third, List<NodeId> witnesses) {
+    ReplicaSet set =
+        new ReplicaSet(1, PartitionRecord.first(List.of(MASTER, SECOND, THIRD)), false, witnesses);
+    ClusterView view =
+        new ClusterView(
             ViewVersion.NONE,
             List.of(osd(MASTER, CAPACITY_BYTES, true), osd(SECOND, CAPACITY_BYTES, true), third),
             List.of(),
@@ -53,7 +53,7 @@ final class FileAllocationQueriesTest {
     StubClusterRpcClient cluster =
         new StubClusterRpcClient() {
           @Override
-          public DirectoryView view() {
+          public ClusterView view() {
             return view;
           }
 

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -381,7 +381,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   }
 
   @Override
-  public CompletionStage<DirectoryView> refresh() {
+  public CompletionStage<ClusterView> refresh() {
     return viewsHeld.thenApply(answered -> view());
   }
 

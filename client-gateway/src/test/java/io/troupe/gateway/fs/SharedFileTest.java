@@ -2,7 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
@@ -37,8 +37,8 @@ final class SharedFileTest {
   private final FakeSingleFileCluster cluster =
       new FakeSingleFileCluster(sim) {
         @Override
-        public DirectoryView view() {
-          return new DirectoryView(
+        public ClusterView view() {
+          return new ClusterView(
               ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
         }
 

@@ -3,13 +3,13 @@ package io.troupe.gateway.io;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
@@ -118,8 +118,8 @@ final class ObjectStreamIoTest {
   @CsvSource({"true, true", "false, false"})
   void setIsAliveWhileItHasAQuorum(boolean secondIsOnline, boolean isAlive) throws Exception {
     List<NodeId> members = List.of(NODE, new NodeId(new UUID(0, 2)), new NodeId(new UUID(0, 3)));
-    ServiceRecord second =
-        new ServiceRecord(members.get(1), List.of(Role.OSD), "h:2", Optional.empty(), 1, 1);
+    NodeRegistration second =
+        new NodeRegistration(members.get(1), List.of(Role.OSD), "h:2", Optional.empty(), 1, 1);
     try (ObjectStreamServer server =
             ObjectStreamServer.start(
                 SETTINGS, "127.0.0.1", (request, payload, to) -> to.failed(Errno.EBUSY, "no"));
@@ -127,16 +127,16 @@ final class ObjectStreamIoTest {
       StubClusterRpcClient cluster =
           new OneMember(server.endpoint()) {
             @Override
-            public DirectoryView view() {
-              return new DirectoryView(
+            public ClusterView view() {
+              return new ClusterView(
                   ViewVersion.NONE,
                   List.of(
                       super.view().services().getFirst(),
-                      new ServiceStatus(second, secondIsOnline, 0)),
+                      new RegisteredNode(second, secondIsOnline, 0)),
                   List.of(),
                   Optional.empty(),
                   ProtocolVersions.NEWEST,
-                  List.of(new OsdSet(SET.set(), PartitionRecord.first(members))));
+                  List.of(new ReplicaSet(SET.set(), PartitionRecord.first(members))));
             }
           };
       ObjectStreamIo io = new ObjectStreamIo(cluster, client);
@@ -155,16 +155,16 @@ final class ObjectStreamIoTest {
   }
 
   private static class OneMember extends StubClusterRpcClient {
-    private final ServiceRecord osd;
+    private final NodeRegistration osd;
 
     OneMember(StreamEndpoint at) {
-      this.osd = new ServiceRecord(NODE, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1);
+      this.osd = new NodeRegistration(NODE, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1);
     }
 
     @Override
-    public DirectoryView view() {
-      return new DirectoryView(
-          ViewVersion.NONE, List.of(new ServiceStatus(osd, true, 0)), List.of());
+    public ClusterView view() {
+      return new ClusterView(
+          ViewVersion.NONE, List.of(new RegisteredNode(osd, true, 0)), List.of());
     }
 
     @Override

@@ -2,13 +2,13 @@ package io.troupe.gateway.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
@@ -108,9 +108,9 @@ final class ReadRedirectFollowerTest {
     }
   }
 
-  private static ServiceStatus osd(NodeId node, StreamEndpoint at) {
-    return new ServiceStatus(
-        new ServiceRecord(node, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1), true, 0);
+  private static RegisteredNode osd(NodeId node, StreamEndpoint at) {
+    return new RegisteredNode(
+        new NodeRegistration(node, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1), true, 0);
   }
 
   @Test
@@ -122,8 +122,8 @@ final class ReadRedirectFollowerTest {
             ObjectStreamServer.start(ObjectStreamIoTest.SETTINGS, "127.0.0.1", this::copy);
         ObjectStreamClient client = ObjectStreamClient.start(ObjectStreamIoTest.SETTINGS)) {
       StreamEndpoint e = serving.endpoint();
-      DirectoryView view =
-          new DirectoryView(
+      ClusterView view =
+          new ClusterView(
               ViewVersion.NONE,
               List.of(
                   osd(MASTER, new StreamEndpoint("another", e.driverDirectory(), e.udp())),
@@ -131,11 +131,11 @@ final class ReadRedirectFollowerTest {
               List.of(),
               Optional.empty(),
               ProtocolVersions.NEWEST,
-              List.of(new OsdSet(3, PartitionRecord.first(List.of(MASTER, NEAR)))));
+              List.of(new ReplicaSet(3, PartitionRecord.first(List.of(MASTER, NEAR)))));
       StubClusterRpcClient cluster =
           new StubClusterRpcClient() {
             @Override
-            public DirectoryView view() {
+            public ClusterView view() {
               return view;
             }
 

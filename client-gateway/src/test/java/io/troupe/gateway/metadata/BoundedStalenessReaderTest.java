@@ -2,8 +2,9 @@ package io.troupe.gateway.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -102,13 +103,13 @@ final class BoundedStalenessReaderTest {
     }
 
     @Override
-    public DirectoryView view() {
+    public ClusterView view() {
       VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
-      return new DirectoryView(
+      return new ClusterView(
           new ViewVersion(1, 1),
           List.of(),
           List.of(
-              new VolumeRecord(
+              new RegisteredVolume(
                   VOLUME,
                   "v",
                   policy,

@@ -2,8 +2,9 @@ package io.troupe.gateway.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -74,10 +75,10 @@ final class MetadataRpcClientTest {
             CompletableFuture.completedFuture(
                 Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7)));
 
-    DirectoryView view = DirectoryView.EMPTY;
+    ClusterView view = ClusterView.EMPTY;
 
     @Override
-    public DirectoryView view() {
+    public ClusterView view() {
       return view;
     }
 
@@ -286,14 +287,14 @@ final class MetadataRpcClientTest {
   }
 
   private void setDurabilityInView(MetadataDurability durability) {
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             PARTITION.volume(),
             "v",
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).with(durability),
             List.of(PartitionRecord.first(List.of(new NodeId(new UUID(1, 1))))),
             VolumeRecord.State.ACTIVE);
-    volumes.view = new DirectoryView(new ViewVersion(1, 1), List.of(), List.of(volume));
+    volumes.view = new ClusterView(new ViewVersion(1, 1), List.of(), List.of(volume));
   }
 
   @Test

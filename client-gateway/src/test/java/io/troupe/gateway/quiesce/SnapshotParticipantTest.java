@@ -5,7 +5,7 @@ import static io.troupe.actors.snapshot.QuiesceStep.Action.HOLD;
 import static io.troupe.actors.snapshot.QuiesceStep.Action.RUN;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
@@ -78,8 +78,8 @@ class SnapshotParticipantTest {
     }
 
     @Override
-    public DirectoryView view() {
-      return new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), protocol);
+    public ClusterView view() {
+      return new ClusterView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), protocol);
     }
   }
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.ViewVersion;
@@ -57,14 +57,14 @@ final class ClientSiteLocatorTest {
   }
 
   private void afterASecond(ClientSiteLocator locator, List<String> sites) {
-    DirectoryView view =
-        new DirectoryView(
+    ClusterView view =
+        new ClusterView(
             ViewVersion.NONE,
             sites.stream()
                 .map(
                     site ->
-                        new ServiceStatus(
-                            new ServiceRecord(
+                        new RegisteredNode(
+                            new NodeRegistration(
                                 node(site),
                                 List.of(Role.OSD),
                                 site,

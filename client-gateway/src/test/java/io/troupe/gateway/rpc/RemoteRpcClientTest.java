@@ -3,13 +3,14 @@ package io.troupe.gateway.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -101,7 +102,7 @@ final class RemoteRpcClientTest {
       return CompletableFuture.completedFuture(
           encode(
               command instanceof ClientRequestEnvelope.ToDirectory(DirServiceCommand.GetNews g)
-                  ? DirectoryNews.none(g.known())
+                  ? ClusterViewDelta.none(g.known())
                   : master == this
                       ? usageOf(this)
                       : Result.failed(Errno.EAGAIN, "not the master")));
@@ -146,22 +147,22 @@ final class RemoteRpcClientTest {
 
   @BeforeEach
   void register() {
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             PARTITION.volume(),
             "home",
             new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0),
             List.of(PartitionRecord.first(List.of(a.id, b.id, c.id))),
             VolumeRecord.State.ACTIVE);
-    List<ServiceStatus> services =
+    List<RegisteredNode> services =
         nodes.stream()
             .map(
                 n ->
-                    new ServiceRecord(
+                    new NodeRegistration(
                         n.id, List.of(Role.MRC), "name" + n.number + ":1", Optional.empty(), 1, 1))
-            .map(record -> new ServiceStatus(record, true, 0))
+            .map(record -> new RegisteredNode(record, true, 0))
             .toList();
-    view.update(new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)));
+    view.update(new ClusterView(new ViewVersion(1, 1), services, List.of(volume)));
   }
 
   private static Result<VolumeUsage> usageOf(FakeNode node) {
@@ -295,7 +296,7 @@ final class RemoteRpcClientTest {
 
   @Test
   void doesNotWaitForARemovedVolume() {
-    view.update(new DirectoryView(new ViewVersion(1, 2), List.of(), List.of()));
+    view.update(new ClusterView(new ViewVersion(1, 2), List.of(), List.of()));
 
     assertFails(usage(), Errno.ESTALE, "the volume was removed");
   }

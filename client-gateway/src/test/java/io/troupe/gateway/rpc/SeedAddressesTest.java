@@ -3,10 +3,10 @@ package io.troupe.gateway.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
 import java.nio.charset.StandardCharsets;
@@ -19,9 +19,9 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 final class SeedAddressesTest {
-  private static ServiceStatus online(String host) {
-    return new ServiceStatus(
-        new ServiceRecord(
+  private static RegisteredNode online(String host) {
+    return new RegisteredNode(
+        new NodeRegistration(
             new NodeId(UUID.nameUUIDFromBytes(host.getBytes(StandardCharsets.UTF_8))),
             List.of(Role.MRC),
             host + ":2551",
@@ -41,26 +41,26 @@ final class SeedAddressesTest {
   @Test
   void triesTheLastReachableNodeFirst() {
     SeedAddresses seedAddresses = new SeedAddresses("a, b:7,c");
-    assertThat(seedAddresses.candidates(DirectoryView.EMPTY))
+    assertThat(seedAddresses.candidates(ClusterView.EMPTY))
         .containsExactly("a:2551", "b:7", "c:2551");
 
     seedAddresses.markReachable("b:7");
-    assertThat(seedAddresses.candidates(DirectoryView.EMPTY))
+    assertThat(seedAddresses.candidates(ClusterView.EMPTY))
         .containsExactly("b:7", "a:2551", "c:2551");
 
     seedAddresses.markReachable("d:9");
-    assertThat(seedAddresses.candidates(DirectoryView.EMPTY))
+    assertThat(seedAddresses.candidates(ClusterView.EMPTY))
         .containsExactly("d:9", "a:2551", "b:7", "c:2551");
   }
 
   /** The nodes of one rack may be adjacent in the view and fail together. */
   @Test
   void eventuallyTriesEveryNode() {
-    List<ServiceStatus> services = new ArrayList<>();
+    List<RegisteredNode> services = new ArrayList<>();
     for (int i = 0; i < 30; i++) {
       services.add(online("n" + i));
     }
-    DirectoryView view = new DirectoryView(new ViewVersion(1, 1), services, List.of());
+    ClusterView view = new ClusterView(new ViewVersion(1, 1), services, List.of());
     SeedAddresses seedAddresses = new SeedAddresses("a");
 
     Set<String> asked = new HashSet<>();

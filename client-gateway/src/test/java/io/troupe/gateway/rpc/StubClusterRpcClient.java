@@ -1,7 +1,7 @@
 package io.troupe.gateway.rpc;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
@@ -50,12 +50,12 @@ public class StubClusterRpcClient implements ClusterRpcClient {
   }
 
   @Override
-  public DirectoryView view() {
-    return DirectoryView.EMPTY;
+  public ClusterView view() {
+    return ClusterView.EMPTY;
   }
 
   @Override
-  public CompletionStage<DirectoryView> refresh() {
+  public CompletionStage<ClusterView> refresh() {
     return CompletableFuture.completedFuture(view());
   }
 }

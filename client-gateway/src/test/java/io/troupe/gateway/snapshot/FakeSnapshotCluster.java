@@ -1,12 +1,13 @@
 package io.troupe.gateway.snapshot;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -122,26 +123,25 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
   }
 
   @Override
-  public DirectoryView view() {
-    List<ServiceStatus> services =
+  public ClusterView view() {
+    List<RegisteredNode> services =
         OSDS.stream()
             .map(
                 osd ->
-                    new ServiceStatus(
-                        new ServiceRecord(
+                    new RegisteredNode(
+                        new NodeRegistration(
                             osd.node(), List.of(Role.OSD), "osd:1", Optional.empty(), 1, 1),
                         refusals.get(osd) != Errno.ETIMEDOUT,
                         0))
             .toList();
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             VOLUME,
             "v",
             new VolumePolicy(STRIPING, 0755, 0, 0),
             Collections.nCopies(2, PartitionRecord.first(List.of(OSDS.getFirst().node()))),
             VolumeRecord.State.ACTIVE);
-    return new DirectoryView(
-        ViewVersion.NONE, services, List.of(volume), Optional.empty(), protocol);
+    return new ClusterView(ViewVersion.NONE, services, List.of(volume), Optional.empty(), protocol);
   }
 
   @SuppressWarnings("unchecked") // each command is answered with what it asks for

@@ -2,7 +2,7 @@ package io.troupe.mrc.file;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -152,7 +152,7 @@ record FileMigrationDriver(
   private CompletionStage<Result<ReplicasStatus>> migrateTo(
       PlacementGoal goal, ReplicaLocationList xlocs, long sizeBytes) {
     PlacementCandidates candidates = candidates();
-    DirectoryView view = candidates.view();
+    ClusterView view = candidates.view();
     List<OsdId> osds = xlocs.first().osds();
     if (osds.stream().anyMatch(o -> o.isSet() && view.set(o.set()).isEmpty())) {
       return failed(Errno.EAGAIN, "this MRC does not know the file's replica set yet");

@@ -1,11 +1,11 @@
 package io.troupe.mrc.placement;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
@@ -24,7 +24,7 @@ import java.util.Optional;
  * @param weights that policy's answer
  */
 public record PlacementCandidates(
-    DirectoryView view, ClusterPolicies policies, String placement, PlacementWeights weights) {
+    ClusterView view, ClusterPolicies policies, String placement, PlacementWeights weights) {
   /** A set with a member that the policy excludes gets files only if no other set can. */
   private static final double LAST_RESORT_WEIGHT = 1e-200;
 
@@ -39,7 +39,7 @@ public record PlacementCandidates(
   /** Returns the candidates in the node's current view. */
   public static PlacementCandidates of(
       ClusterViewCache cluster, PlacementEvaluator evaluator, VolumeId volume) {
-    DirectoryView view = cluster.view();
+    ClusterView view = cluster.view();
     ClusterPolicies policies = cluster.policies();
     String placement = policies.volume(volume).placement();
     return new PlacementCandidates(
@@ -54,7 +54,7 @@ public record PlacementCandidates(
     return replicas == 1
         ? view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
-            .map(ServiceStatus::record)
+            .map(RegisteredNode::record)
             .filter(s -> allowsSingleCopy(s.node()))
             .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weights.of(s.node())))
             .toList()
@@ -83,7 +83,7 @@ public record PlacementCandidates(
     return weights.allows(osd) && SiteList.inPlacement(placement).isPrimary(policies.siteOf(osd));
   }
 
-  private boolean matches(OsdSet set, int replicas) {
+  private boolean matches(ReplicaSet set, int replicas) {
     return set.redundancy().number() == replicas
         && policies.placementOfSet(set.number()).equals(placement);
   }
@@ -92,19 +92,19 @@ public record PlacementCandidates(
    * A set needs a majority online. Each write goes to all replicas, so the set has their lowest
    * free space and weight.
    */
-  private Optional<Candidate> candidate(OsdSet set) {
-    List<ServiceRecord> online =
+  private Optional<Candidate> candidate(ReplicaSet set) {
+    List<NodeRegistration> online =
         set.keepers().members().stream()
             .flatMap(n -> view.service(n).stream())
-            .filter(ServiceStatus::online)
-            .map(ServiceStatus::record)
+            .filter(RegisteredNode::online)
+            .map(RegisteredNode::record)
             .toList();
     if (2 * online.size() <= set.keepers().members().size()) {
       return Optional.empty();
     }
-    List<ServiceRecord> storing =
+    List<NodeRegistration> storing =
         online.stream().filter(s -> !set.witnesses().contains(s.node())).toList();
-    long free = storing.stream().mapToLong(ServiceRecord::freeBytes).min().orElse(0);
+    long free = storing.stream().mapToLong(NodeRegistration::freeBytes).min().orElse(0);
     double weight = storing.stream().mapToDouble(s -> weights.of(s.node())).min().orElse(0);
     return Optional.of(new Candidate(set.osd(), free, Math.max(weight, LAST_RESORT_WEIGHT)));
   }

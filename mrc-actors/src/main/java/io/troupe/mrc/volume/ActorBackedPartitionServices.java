@@ -1,7 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -83,7 +83,7 @@ record ActorBackedPartitionServices(
 
   @Override
   public void forgetSnapshotsInStores() {
-    DirectoryView view = ClusterViewCache.get(context.getSystem()).view();
+    ClusterView view = ClusterViewCache.get(context.getSystem()).view();
     if (partition.number() == 0 && ClusterFeature.SAFE_WRITE_BACK.isEnabled(view)) {
       for (OsdId store : view.stores()) {
         if (view.canServe(store)) {

@@ -2,8 +2,8 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -94,7 +94,7 @@ final class ClusterViewFilePlacement implements FilePlacement {
     return dirViewCache.policies().excludedOsds(dirViewCache.view(), partition.volume());
   }
 
-  private int defaultRedundancy(DirectoryView view, ClusterPolicies policies) {
+  private int defaultRedundancy(ClusterView view, ClusterPolicies policies) {
     return policies
         .volume(partition.volume())
         .defaultRedundancy(

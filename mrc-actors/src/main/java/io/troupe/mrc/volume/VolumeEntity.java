@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -403,7 +403,7 @@ public final class VolumeEntity {
   }
 
   private void applyDirView() {
-    DirectoryView view = ClusterViewCache.get(context.getSystem()).view();
+    ClusterView view = ClusterViewCache.get(context.getSystem()).view();
     view.volume(partition.volume()).ifPresent(v -> server.applyPolicy(v.policy(), view.protocol()));
   }
 

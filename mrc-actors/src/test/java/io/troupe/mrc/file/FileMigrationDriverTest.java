@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.errors.Done;
@@ -89,10 +89,10 @@ final class FileMigrationDriverTest {
             });
   }
 
-  private static ServiceStatus osd(OsdId id, long freeBytes, boolean drains) {
+  private static RegisteredNode osd(OsdId id, long freeBytes, boolean drains) {
     Build build = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
-    ServiceRecord record =
-        new ServiceRecord(
+    NodeRegistration record =
+        new NodeRegistration(
             id.node(),
             List.of(Role.OSD),
             "127.0.0.1:1",
@@ -100,13 +100,13 @@ final class FileMigrationDriverTest {
             1L << 50,
             freeBytes,
             Optional.of(build));
-    return new ServiceStatus(record, true, 0, 0, drains, false);
+    return new RegisteredNode(record, true, 0, 0, drains, false);
   }
 
   private static void publishView(boolean drains, long roomy, long small) {
     ClusterViewCache.get(node.system())
         .publish(
-            new DirectoryView(
+            new ClusterView(
                 new ViewVersion(2, ++views),
                 List.of(
                     osd(SOURCE, 1L << 40, drains),

@@ -3,14 +3,14 @@ package io.troupe.mrc.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
@@ -31,8 +31,8 @@ final class PlacementCandidatesTest {
     return new NodeId(new UUID(1, n));
   }
 
-  private static ServiceRecord osd(int n) {
-    return new ServiceRecord(
+  private static NodeRegistration osd(int n) {
+    return new NodeRegistration(
         node(n),
         List.of(Role.OSD),
         "h:" + n,
@@ -49,14 +49,14 @@ final class PlacementCandidatesTest {
         10 * n);
   }
 
-  private static OsdSet set(int number, int one, int other) {
-    return new OsdSet(number, PartitionRecord.first(List.of(node(one), node(other))));
+  private static ReplicaSet set(int number, int one, int other) {
+    return new ReplicaSet(number, PartitionRecord.first(List.of(node(one), node(other))));
   }
 
-  private static DirectoryView view(OsdSet... sets) {
-    return new DirectoryView(
+  private static ClusterView view(ReplicaSet... sets) {
+    return new ClusterView(
         new ViewVersion(1, 1),
-        Stream.of(1, 2, 3).map(n -> new ServiceStatus(osd(n), true, 0)).toList(),
+        Stream.of(1, 2, 3).map(n -> new RegisteredNode(osd(n), true, 0)).toList(),
         List.of(),
         Optional.empty(),
         ProtocolVersions.NEWEST,
@@ -70,7 +70,7 @@ final class PlacementCandidatesTest {
   private static final String SSD = "label:disk=ssd";
 
   private static PlacementCandidates candidates(
-      DirectoryView view, ClusterPolicies policies, String placement) {
+      ClusterView view, ClusterPolicies policies, String placement) {
     return new PlacementCandidates(
         view,
         policies,
@@ -79,7 +79,7 @@ final class PlacementCandidatesTest {
             .weights(view, policies, placement));
   }
 
-  private static PlacementCandidates candidates(DirectoryView view) {
+  private static PlacementCandidates candidates(ClusterView view) {
     return candidates(view, ClusterPolicies.NONE, "");
   }
 
@@ -118,8 +118,8 @@ final class PlacementCandidatesTest {
 
   @Test
   void aVolumeUsesOnlyTheSetsOfItsPolicy() {
-    DirectoryView view = view(set(1, 1, 2), set(2, 1, 2));
-    ClusterPolicies policies = LABELS.withSets(List.of(set(2, 1, 2)), SSD);
+    ClusterView view = view(set(1, 1, 2), set(2, 1, 2));
+    ClusterPolicies policies = LABELS.withReplicaSets(List.of(set(2, 1, 2)), SSD);
 
     assertThat(candidates(view, policies, "").list(2))
         .extracting(Candidate::osd)

@@ -2,11 +2,12 @@ package io.troupe.mrc.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -44,17 +45,17 @@ final class CrossPartitionStaleReaderTest {
 
   @TempDir Path dir;
 
-  private static ServiceStatus service(NodeId node, boolean online) {
-    return new ServiceStatus(
-        new ServiceRecord(node, List.of(Role.MRC), "h:1", Optional.empty(), 1, 1), online, 0);
+  private static RegisteredNode service(NodeId node, boolean online) {
+    return new RegisteredNode(
+        new NodeRegistration(node, List.of(Role.MRC), "h:1", Optional.empty(), 1, 1), online, 0);
   }
 
-  private static DirectoryView view() {
-    return new DirectoryView(
+  private static ClusterView view() {
+    return new ClusterView(
         new ViewVersion(1, 1),
         List.of(service(OFFLINE, false), service(ONLINE, true)),
         List.of(
-            new VolumeRecord(
+            new RegisteredVolume(
                 VOLUME,
                 "v",
                 new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),

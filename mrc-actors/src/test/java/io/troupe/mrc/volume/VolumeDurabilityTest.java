@@ -4,6 +4,7 @@ import static io.troupe.mrc.volume.BlockingVolumeClient.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -240,7 +241,7 @@ final class VolumeDurabilityTest {
   /** Publishes a policy, which the Volume reads at its next lease renewal. */
   private void publishPolicy(VolumePolicy policy) {
     node.publish(
-        new VolumeRecord(
+        new RegisteredVolume(
             volume.partition().volume(),
             "v",
             policy,

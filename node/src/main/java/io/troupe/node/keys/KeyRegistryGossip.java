@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.security.PeriodicTaskThread;
 import java.io.IOException;
@@ -72,7 +72,7 @@ public final class KeyRegistryGossip implements CaRequestHandler.ClusterPeers, A
   public boolean broadcast() throws InterruptedException {
     // Pekko counts only current members, and a node that is still looking for its cluster sees only
     // itself.
-    List<ServiceStatus> nodes = ClusterViewCache.get(system).view().services();
+    List<RegisteredNode> nodes = ClusterViewCache.get(system).view().services();
     return publish(new Replicator.WriteAll(TIMEOUT))
         && !nodes.isEmpty()
         && nodes.stream().allMatch(s -> s.online() || s.record().isGivenUp());

@@ -6,9 +6,9 @@ import io.prometheus.metrics.exporter.httpserver.HTTPServer;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.troupe.actors.directory.Build;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.quota.Quota;
@@ -37,7 +37,7 @@ public final class MetricsServer implements AutoCloseable {
   /** The sources that are read at each scrape. */
   public record Sources(
       NodeId node,
-      Supplier<DirectoryView> cluster,
+      Supplier<ClusterView> cluster,
       Supplier<List<PartitionStatus>> partitions,
       Supplier<StoreStats> store,
       DoubleSupplier incompletePartitions,
@@ -145,7 +145,7 @@ public final class MetricsServer implements AutoCloseable {
         activity.writtenBytes()::doubleValue);
   }
 
-  private void cluster(Supplier<DirectoryView> view) {
+  private void cluster(Supplier<ClusterView> view) {
     GaugeWithCallback.builder()
         .name("troupe_cluster_nodes")
         .help("Registered nodes.")
@@ -172,7 +172,7 @@ public final class MetricsServer implements AutoCloseable {
         "troupe_clock_ahead_seconds",
         "How far a node's clock is ahead of the DIR's; 0 below two seconds.",
         view,
-        ServiceStatus::clockAheadSeconds);
+        RegisteredNode::clockAheadSeconds);
     gauge(
         "troupe_cluster_volumes",
         "Volumes registered in the DIR.",
@@ -197,7 +197,7 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   private void perNodeGauge(
-      String name, String help, Supplier<DirectoryView> view, ToDoubleFunction<ServiceStatus> of) {
+      String name, String help, Supplier<ClusterView> view, ToDoubleFunction<RegisteredNode> of) {
     GaugeWithCallback.builder()
         .name(name)
         .help(help)

@@ -1,9 +1,10 @@
 package io.troupe.node.metrics;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.PartitionId;
 import java.util.HashMap;
@@ -13,10 +14,10 @@ import java.util.Optional;
 
 /** Counts the replicas that are wanted, but offline or incomplete. */
 final class MissingReplicaCounter {
-  private final DirectoryView view;
+  private final ClusterView view;
   private final Map<PartitionId, PartitionStatus> reports = new HashMap<>();
 
-  MissingReplicaCounter(DirectoryView view, List<PartitionStatus> partitions) {
+  MissingReplicaCounter(ClusterView view, List<PartitionStatus> partitions) {
     this.view = view;
     partitions.forEach(p -> reports.put(p.partition(), p));
   }
@@ -27,7 +28,7 @@ final class MissingReplicaCounter {
         .mapToLong(
             set ->
                 set.replicas().size()
-                    - view.completeReplicas(set, report(OsdSet.log(set.number()))))
+                    - view.completeReplicas(set, report(ReplicaSet.log(set.number()))))
         .filter(missing -> missing > 0)
         .sum();
   }
@@ -38,7 +39,7 @@ final class MissingReplicaCounter {
 
   long metadata() {
     long sum = 0;
-    for (VolumeRecord volume : view.volumes()) {
+    for (RegisteredVolume volume : view.volumes()) {
       if (volume.state() == VolumeRecord.State.ACTIVE) {
         for (int i = 0; i < volume.partitions().size(); i++) {
           sum += missing(volume.partitions().get(i), report(new PartitionId(volume.id(), i)));

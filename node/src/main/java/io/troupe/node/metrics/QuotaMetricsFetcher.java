@@ -1,5 +1,6 @@
 package io.troupe.node.metrics;
 
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -49,7 +50,7 @@ public final class QuotaMetricsFetcher {
   /** The accounts that have a limit, by volume name. */
   public Map<String, List<Quota>> read() {
     Deadline deadline = Deadline.after(scrapeLimit);
-    List<VolumeRecord> volumes =
+    List<RegisteredVolume> volumes =
         dirViewCache.view().volumes().stream().filter(this::isReportedHere).toList();
     try {
       for (Thread thread : refresh(volumes)) {
@@ -63,22 +64,24 @@ public final class QuotaMetricsFetcher {
     return byName;
   }
 
-  private boolean isReportedHere(VolumeRecord volume) {
+  private boolean isReportedHere(RegisteredVolume volume) {
     return volume.state() == VolumeRecord.State.ACTIVE
         && volume.policy().features().contains(VolumeFeature.QUOTAS)
         && volume.partitions().getFirst().keepers().contains(dirViewCache.self());
   }
 
-  private synchronized List<Thread> refresh(List<VolumeRecord> volumes) {
-    latest.keySet().retainAll(volumes.stream().map(VolumeRecord::id).collect(Collectors.toSet()));
+  private synchronized List<Thread> refresh(List<RegisteredVolume> volumes) {
+    latest
+        .keySet()
+        .retainAll(volumes.stream().map(RegisteredVolume::id).collect(Collectors.toSet()));
     running.values().removeIf(thread -> !thread.isAlive());
-    for (VolumeRecord volume : volumes) {
+    for (RegisteredVolume volume : volumes) {
       running.computeIfAbsent(volume.id(), id -> Thread.startVirtualThread(() -> fetch(volume)));
     }
     return List.copyOf(running.values());
   }
 
-  private void fetch(VolumeRecord volume) {
+  private void fetch(RegisteredVolume volume) {
     try {
       List<Quota> all = Quota.sum(volume.partitionIds(), this::page);
       latest.put(volume.id(), all.stream().filter(q -> !q.limit().isNone()).toList());

@@ -1,8 +1,8 @@
 package io.troupe.node.runtime;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.group.ReplicationGroupId;
@@ -25,12 +25,12 @@ public record NodeCatchUpStatus(long partitions, int percent) {
    * Computes the status, ignoring volumes that are being removed: their data is not needed, and
    * their other members may be gone.
    */
-  static NodeCatchUpStatus of(DirectoryView view, NodeId node, List<GroupCatchUpStatus> members) {
+  static NodeCatchUpStatus of(ClusterView view, NodeId node, List<GroupCatchUpStatus> members) {
     Map<ReplicationGroupId, PartitionRecord> needed = new HashMap<>();
     view.keepers().ifPresent(k -> needed.put(ReplicationGroupIdFactory.DIR, k));
     view.sets()
         .forEach(
-            s -> needed.put(ReplicationGroupIdFactory.of(OsdSet.log(s.number())), s.keepers()));
+            s -> needed.put(ReplicationGroupIdFactory.of(ReplicaSet.log(s.number())), s.keepers()));
     view.volumes().stream()
         .filter(v -> v.state() != VolumeRecord.State.REMOVING)
         .flatMap(v -> v.partitionIds().stream())

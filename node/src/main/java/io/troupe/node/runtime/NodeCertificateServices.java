@@ -1,8 +1,8 @@
 package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
@@ -182,7 +182,7 @@ final class NodeCertificateServices implements AutoCloseable {
             keyRegistry,
             clusterPeers,
             settings,
-            name -> ClusterViewCache.get(system).view().volume(name).map(VolumeRecord::id));
+            name -> ClusterViewCache.get(system).view().volume(name).map(RegisteredVolume::id));
     CertificateAuthorityServer certificateAuthorityServer =
         CertificateAuthorityServer.forLogins(
             NodeAddresses.addressOf(system),

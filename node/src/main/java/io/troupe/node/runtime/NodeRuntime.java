@@ -2,8 +2,8 @@ package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -176,7 +176,7 @@ public final class NodeRuntime implements AutoCloseable {
   /** Returns the replica sets that this node belongs to or is joining. */
   public Set<Integer> assignedSets() {
     return ClusterViewCache.get(system).view().setsOf(node()).stream()
-        .map(OsdSet::number)
+        .map(ReplicaSet::number)
         .collect(Collectors.toSet());
   }
 
@@ -187,7 +187,7 @@ public final class NodeRuntime implements AutoCloseable {
   public Set<Integer> completeSets() {
     return partitions(DIR_TIMEOUT).stream()
         .filter(p -> p.members().stream().anyMatch(m -> m.node().equals(node()) && m.isWhole()))
-        .map(p -> OsdSet.ofLog(p.partition()))
+        .map(p -> ReplicaSet.ofLog(p.partition()))
         .filter(set -> set != 0)
         .collect(Collectors.toSet());
   }

@@ -4,8 +4,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.policy.PolicyRegistry;
@@ -370,7 +370,7 @@ final class NodeStarter {
     parts.forEach(p -> p.check(options.config()));
   }
 
-  private static ServiceRecord describe(
+  private static NodeRegistration describe(
       NodeOptions options,
       DataDirectory data,
       ActorSystem<?> system,
@@ -386,7 +386,7 @@ final class NodeStarter {
       // A node that cannot write must get no new files.
       long free =
           store.availableBytes(osd.isPresent() ? osd.get().freeBytes() : disk.getUsableSpace());
-      return new ServiceRecord(
+      return new NodeRegistration(
           data.node(),
           options.roles().stream().sorted().toList(),
           NodeAddresses.addressOf(system),

@@ -4,9 +4,9 @@ import static io.troupe.sharding.group.DamagedGroupMemberTracker.TRUST_REPAIRED_
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
@@ -96,7 +96,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
   }
 
   /** The catalog, if this node has a usable replica of the DIR. */
-  public Optional<DirectoryView> catalog() {
+  public Optional<ClusterView> catalog() {
     if (!salvageIfTrusted(ReplicationGroupIdFactory.DIR)) {
       return Optional.empty();
     }
@@ -118,7 +118,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
       ReplicationGroupCatalogEntry group, ForcedRecoveryVerdict verdict, List<NodeId> survivors) {}
 
   /** Finds the groups that have no majority without the lost nodes. */
-  public List<Finding> examine(DirectoryView catalog, Set<NodeId> lost) {
+  public List<Finding> examine(ClusterView catalog, Set<NodeId> lost) {
     List<Finding> findings = new ArrayList<>();
     for (ReplicationGroupCatalogEntry group : ReplicationGroupCatalogEntry.all(catalog)) {
       Optional<PartitionRecord> logged =
@@ -197,7 +197,7 @@ public final class QuorumLossRecovery implements AutoCloseable {
   }
 
   private static GroupRanges ranges(PartitionId log) {
-    int set = OsdSet.ofLog(log);
+    int set = ReplicaSet.ofLog(log);
     return set == 0 ? PartitionKeyRanges.of(log) : ReplicaSetKeyRanges.of(set);
   }
 

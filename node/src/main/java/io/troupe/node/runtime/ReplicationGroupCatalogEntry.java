@@ -1,8 +1,9 @@
 package io.troupe.node.runtime;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
@@ -27,7 +28,7 @@ public record ReplicationGroupCatalogEntry(
     PartitionRecord record,
     List<NodeId> witnesses) {
   /** The DIR comes first, if it is replicated. */
-  public static List<ReplicationGroupCatalogEntry> all(DirectoryView view) {
+  public static List<ReplicationGroupCatalogEntry> all(ClusterView view) {
     List<ReplicationGroupCatalogEntry> all = new ArrayList<>();
     view.keepers()
         .ifPresent(
@@ -35,7 +36,7 @@ public record ReplicationGroupCatalogEntry(
                 all.add(
                     new ReplicationGroupCatalogEntry(
                         "DIR", Role.DIR, Optional.empty(), k, List.of())));
-    for (VolumeRecord volume : view.volumes()) {
+    for (RegisteredVolume volume : view.volumes()) {
       for (PartitionId id : volume.partitionIds()) {
         all.add(
             new ReplicationGroupCatalogEntry(
@@ -47,21 +48,21 @@ public record ReplicationGroupCatalogEntry(
       }
     }
     view.sets().stream()
-        .sorted(Comparator.comparingInt(OsdSet::number))
+        .sorted(Comparator.comparingInt(ReplicaSet::number))
         .forEach(
             set ->
                 all.add(
                     new ReplicationGroupCatalogEntry(
                         "replica set " + set.number(),
                         Role.OSD,
-                        Optional.of(OsdSet.log(set.number())),
+                        Optional.of(ReplicaSet.log(set.number())),
                         set.keepers(),
                         set.witnesses())));
     return all;
   }
 
   /** All groups except the partitions of volumes that are being created or removed. */
-  public static Stream<ReplicationGroupCatalogEntry> active(DirectoryView view) {
+  public static Stream<ReplicationGroupCatalogEntry> active(ClusterView view) {
     return all(view).stream()
         .filter(
             g ->
@@ -72,7 +73,7 @@ public record ReplicationGroupCatalogEntry(
   }
 
   /** Whether a majority of its voters is online. */
-  public boolean hasQuorum(DirectoryView view) {
+  public boolean hasQuorum(ClusterView view) {
     return record.spare(view::isOnline) >= 0;
   }
 }

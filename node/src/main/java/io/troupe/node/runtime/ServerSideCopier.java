@@ -2,8 +2,8 @@ package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -102,9 +102,9 @@ final class ServerSideCopier implements AutoCloseable {
   }
 
   private synchronized VolumeFileSystem volume(VolumeId id) {
-    DirectoryView view = ClusterViewCache.get(system).view();
+    ClusterView view = ClusterViewCache.get(system).view();
     volumes.keySet().removeIf(known -> view.volume(known).isEmpty());
-    Optional<VolumeRecord> volume = view.volume(id).filter(v -> !closed);
+    Optional<RegisteredVolume> volume = view.volume(id).filter(v -> !closed);
     if (volume.isEmpty()) {
       throw new FsException(
           Errno.ESTALE, "volume " + id + " is unknown to this node, or the node is stopping");

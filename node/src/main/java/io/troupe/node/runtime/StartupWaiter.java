@@ -1,7 +1,7 @@
 package io.troupe.node.runtime;
 
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.sharding.ClusterViewCache;
@@ -113,7 +113,7 @@ final class StartupWaiter {
    * quick restart, the previous process's record is still online. A DIR of 0.2 also stores the
    * record of an OSD that is not listening yet.
    */
-  static boolean isCurrent(ServiceRecord record, long startMillis) {
+  static boolean isCurrent(NodeRegistration record, long startMillis) {
     return record.build().filter(b -> b.started().toEpochMilli() == startMillis).isPresent()
         && record.has(Role.OSD) == record.stream().isPresent();
   }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.NodeId;
@@ -57,18 +57,18 @@ class MetricsServerTest {
 
   @TempDir Path dir;
 
-  private static DirectoryView view() {
-    return new DirectoryView(
+  private static ClusterView view() {
+    return new ClusterView(
         new ViewVersion(1, 1),
         List.of(
-            new ServiceStatus(service(NODE, 70), true, 0),
-            new ServiceStatus(service(new NodeId(new UUID(0, 2)), 0), false, 9_000),
-            new ServiceStatus(service(new NodeId(new UUID(0, 3)), 0).givenUp(), false, 9_000)),
+            new RegisteredNode(service(NODE, 70), true, 0),
+            new RegisteredNode(service(new NodeId(new UUID(0, 2)), 0), false, 9_000),
+            new RegisteredNode(service(new NodeId(new UUID(0, 3)), 0).givenUp(), false, 9_000)),
         List.of());
   }
 
-  private static ServiceRecord service(NodeId node, long free) {
-    return new ServiceRecord(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, free);
+  private static NodeRegistration service(NodeId node, long free) {
+    return new NodeRegistration(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, free);
   }
 
   private static MetricsServer.Sources sources(Store store) {

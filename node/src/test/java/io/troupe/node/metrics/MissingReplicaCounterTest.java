@@ -2,14 +2,15 @@ package io.troupe.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
@@ -27,27 +28,27 @@ final class MissingReplicaCounterTest {
   private static final NodeId C = new NodeId(new UUID(0, 3));
   private static final PartitionRecord GROUP = PartitionRecord.first(List.of(A, B, C));
 
-  private static ServiceStatus service(NodeId node, boolean online) {
-    return new ServiceStatus(
-        new ServiceRecord(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, 50), online, 0);
+  private static RegisteredNode service(NodeId node, boolean online) {
+    return new RegisteredNode(
+        new NodeRegistration(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, 50), online, 0);
   }
 
   private static List<Long> missing(boolean allOnline, PartitionStatus... reports) {
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             new VolumeId(new UUID(1, 1)),
             "v",
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
             List.of(GROUP, GROUP),
             VolumeRecord.State.ACTIVE);
-    DirectoryView view =
-        new DirectoryView(
+    ClusterView view =
+        new ClusterView(
             new ViewVersion(1, 1),
             List.of(service(A, true), service(B, true), service(C, allOnline)),
             List.of(volume),
             Optional.of(GROUP),
             1,
-            List.of(new OsdSet(1, GROUP), new OsdSet(2, GROUP).beginning(true)));
+            List.of(new ReplicaSet(1, GROUP), new ReplicaSet(2, GROUP).beginning(true)));
     MissingReplicaCounter missing = new MissingReplicaCounter(view, List.of(reports));
     return List.of(missing.data(), missing.metadata(), missing.dir());
   }
@@ -70,7 +71,7 @@ final class MissingReplicaCounterTest {
             new MemberStatus(B, true, 100),
             new MemberStatus(C, true, 40));
 
-    assertThat(missing(true, new PartitionStatus(OsdSet.log(1), A, 1, 1, members)))
+    assertThat(missing(true, new PartitionStatus(ReplicaSet.log(1), A, 1, 1, members)))
         .containsExactly(1L, 0L, 0L);
   }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MessageCompatibilityTest {
   private static final Path RECORDED = Path.of("src/test/resources/released");
   private static final Path CURRENT = Path.of("target/messages.txt");
-  private static final Pattern TOP_LEVEL_CLASS = Pattern.compile("io\\.troupe\\.[\\w.]+");
+  private static final Pattern CLASS = Pattern.compile("(io\\.troupe\\.[\\w.]+)([\\w$]*)");
 
   static List<Path> versions() throws IOException {
     try (Stream<Path> versions = Files.list(RECORDED)) {
@@ -96,9 +97,15 @@ class MessageCompatibilityTest {
         Files.readAllLines(RECORDED.resolve("renamed.txt")).stream()
             .map(line -> line.split(" ", -1))
             .collect(Collectors.toMap(names -> names[0], names -> names[1]));
-    return TOP_LEVEL_CLASS
+    // A nested class follows its top-level class, unless it has a line of its own.
+    return CLASS
         .matcher(recorded)
-        .replaceAll(name -> renamed.getOrDefault(name.group(), name.group()));
+        .replaceAll(
+            name ->
+                Matcher.quoteReplacement(
+                    renamed.getOrDefault(
+                        name.group(),
+                        renamed.getOrDefault(name.group(1), name.group(1)) + name.group(2))));
   }
 
   private static boolean addedTo(List<String> type, int before) {

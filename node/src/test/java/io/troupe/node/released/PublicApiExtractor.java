@@ -23,11 +23,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Writes the public API to a jar without code. The API consists of the public classes of the Java
  * client, the engine, the journal plugins and the interfaces for plug-ins, and the value types in
- * their signatures. It excludes messages and a node's internal wiring.
+ * their signatures. It excludes messages, a node's internal wiring and {@link InternalApi} methods.
  */
 final class PublicApiExtractor {
   private static final Set<String> PACKAGES =
@@ -119,7 +120,7 @@ final class PublicApiExtractor {
         .filter(f -> isPublicOrProtected(f.flags().flags()))
         .forEach(f -> enqueueTypes(f.fieldType().stringValue(), f));
     model.methods().stream()
-        .filter(m -> isPublicOrProtected(m.flags().flags()))
+        .filter(PublicApiExtractor::isApi)
         .forEach(m -> enqueueTypes(m.methodType().stringValue(), m));
     for (var attribute : model.attributes()) {
       if (attribute instanceof InnerClassesAttribute inner) {
@@ -131,6 +132,13 @@ final class PublicApiExtractor {
       }
     }
     found.put(name, withoutCode(model));
+  }
+
+  private static boolean isApi(MethodModel method) {
+    return isPublicOrProtected(method.flags().flags())
+        && method.findAttribute(Attributes.runtimeInvisibleAnnotations()).stream()
+            .flatMap(a -> a.annotations().stream())
+            .noneMatch(a -> a.className().equalsString(InternalApi.class.descriptorString()));
   }
 
   private static boolean isReachable(ClassModel model) {
@@ -158,8 +166,7 @@ final class PublicApiExtractor {
     return ClassFile.of()
         .transformClass(
             model,
-            ClassTransform.dropping(
-                    e -> e instanceof MethodModel m && !isPublicOrProtected(m.flags().flags()))
+            ClassTransform.dropping(e -> e instanceof MethodModel m && !isApi(m))
                 .andThen(
                     ClassTransform.transformingMethods(
                         (builder, element) -> {

@@ -2,8 +2,9 @@ package io.troupe.node.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
@@ -23,15 +24,15 @@ final class NodeCatchUpStatusTest {
       List.of(NODE, new NodeId(new UUID(0, 2)), new NodeId(new UUID(0, 3)));
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 9));
 
-  private static DirectoryView view(VolumeRecord.State state) {
-    VolumeRecord volume =
-        new VolumeRecord(
+  private static ClusterView view(VolumeRecord.State state) {
+    RegisteredVolume volume =
+        new RegisteredVolume(
             VOLUME,
             "v",
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
             List.of(PartitionRecord.first(MEMBERS), PartitionRecord.first(MEMBERS)),
             state);
-    return new DirectoryView(new ViewVersion(1, 1), List.of(), List.of(volume));
+    return new ClusterView(new ViewVersion(1, 1), List.of(), List.of(volume));
   }
 
   private static GroupCatchUpStatus member(int partition, boolean complete, int percent) {
@@ -42,7 +43,7 @@ final class NodeCatchUpStatusTest {
 
   @Test
   void unstartedMembersCountAsLagging() {
-    DirectoryView view = view(VolumeRecord.State.ACTIVE);
+    ClusterView view = view(VolumeRecord.State.ACTIVE);
 
     assertThat(NodeCatchUpStatus.of(view, NODE, List.of())).isEqualTo(new NodeCatchUpStatus(2, 0));
     assertThat(NodeCatchUpStatus.of(view, NODE, List.of(member(0, false, 40))))
@@ -63,7 +64,6 @@ final class NodeCatchUpStatusTest {
             NodeCatchUpStatus.of(view(VolumeRecord.State.REMOVING), NODE, withoutMaster)
                 .partitions())
         .isZero();
-    assertThat(NodeCatchUpStatus.of(DirectoryView.EMPTY, NODE, withoutMaster).partitions())
-        .isZero();
+    assertThat(NodeCatchUpStatus.of(ClusterView.EMPTY, NODE, withoutMaster).partitions()).isZero();
   }
 }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.Entities;
@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Timeout;
 final class StartupWaiterTest {
   private static final NodeId NODE = new NodeId(new UUID(0, 1));
 
-  private static ServiceRecord osd(long startMillis, Optional<StreamEndpoint> stream) {
+  private static NodeRegistration osd(long startMillis, Optional<StreamEndpoint> stream) {
     Build build = Build.ofNodeStartedAt(Instant.ofEpochMilli(startMillis));
-    return new ServiceRecord(NODE, List.of(Role.OSD), "h:1", stream, 1, 1, Optional.of(build));
+    return new NodeRegistration(NODE, List.of(Role.OSD), "h:1", stream, 1, 1, Optional.of(build));
   }
 
   @Test

@@ -4,7 +4,7 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.cache.CacheLocator;
 import io.troupe.actors.cache.CacheRequest;
 import io.troupe.actors.cache.CacheSafetyRule;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
@@ -232,7 +232,7 @@ public final class ObjectCacheActor {
       return cluster
           .view()
           .service(node)
-          .filter(ServiceStatus::online)
+          .filter(RegisteredNode::online)
           .flatMap(s -> s.record().stream())
           .map(endpoint -> streams.transfer(endpoint, request, memory, TRANSFER_TIMEOUT))
           .orElseGet(

@@ -1,6 +1,6 @@
 package io.troupe.osd.migration;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -36,7 +36,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
   @Override
   public List<PartitionId> partitions() {
     return dirViewCache.view().volumes().stream()
-        .map(VolumeRecord::partitionIds)
+        .map(RegisteredVolume::partitionIds)
         .flatMap(List::stream)
         .toList();
   }
@@ -56,7 +56,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
 
   @Override
   public String describe(FileId file) throws InterruptedException {
-    Optional<VolumeRecord> volume = volume(file.volume());
+    Optional<RegisteredVolume> volume = volume(file.volume());
     Deadline deadline = Deadline.after(SEARCH_TIMEOUT);
     InodePathResolver.NameLookup limited =
         (partition, inode, directory, cookie) ->
@@ -72,7 +72,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
   }
 
   @Override
-  public Optional<VolumeRecord> volume(VolumeId id) {
+  public Optional<RegisteredVolume> volume(VolumeId id) {
     return dirViewCache.view().volume(id);
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.osd.paths;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileNameTextEncoding;
@@ -33,7 +33,7 @@ public final class DamagedFileReporter {
     /**
      * Returns the volume, or empty if it is unknown or some node does not support path lookups yet.
      */
-    Optional<VolumeRecord> volume(VolumeId id);
+    Optional<RegisteredVolume> volume(VolumeId id);
   }
 
   private final SequencedSet<FileId> reported = new LinkedHashSet<>();
@@ -99,7 +99,7 @@ public final class DamagedFileReporter {
   /** Returns false if no MRC could be reached. */
   private static boolean tryReport(MrcClient mrcClient, FileId file) throws InterruptedException {
     for (int i = 0; i < MAX_ATTEMPTS; i++) {
-      Optional<VolumeRecord> volume = mrcClient.volume(file.volume());
+      Optional<RegisteredVolume> volume = mrcClient.volume(file.volume());
       if (volume.isEmpty()) {
         TimeUnit.SECONDS.sleep(1); // this node may not have a view of the DIR yet
         continue;

@@ -1,6 +1,6 @@
 package io.troupe.osd.paths;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -35,9 +35,9 @@ public final class InodePathResolver {
       new InodeNameLookupResult(Optional.empty(), 0, 0, false);
 
   private final NameLookup nameLookup;
-  private final VolumeRecord volume;
+  private final RegisteredVolume volume;
 
-  public InodePathResolver(NameLookup nameLookup, VolumeRecord volume) {
+  public InodePathResolver(NameLookup nameLookup, RegisteredVolume volume) {
     this.nameLookup = nameLookup;
     this.volume = volume;
   }

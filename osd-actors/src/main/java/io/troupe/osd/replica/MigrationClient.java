@@ -1,7 +1,7 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -111,7 +111,7 @@ public final class MigrationClient {
         w.entities()
             .nodeOf(to)
             .flatMap(w.dirViewCache().view()::service)
-            .filter(ServiceStatus::online)
+            .filter(RegisteredNode::online)
             .flatMap(s -> s.record().stream());
     return endpoint.isEmpty()
         ? CompletableFuture.completedFuture(

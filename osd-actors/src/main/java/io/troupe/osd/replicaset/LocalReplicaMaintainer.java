@@ -1,6 +1,6 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.Index;
@@ -160,7 +160,7 @@ public final class LocalReplicaMaintainer {
    * UnreferencedBlockReclaimer#step}.
    */
   public boolean reclaim() throws IOException {
-    if (OsdSet.codeOf(id.set().set()).isPresent()) {
+    if (ReplicaSet.codeOf(id.set().set()).isPresent()) {
       codedCopies.step(now());
     }
     return reclaimer.step(now());

@@ -1,7 +1,7 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
@@ -48,7 +48,7 @@ final class ReplicaFailureDetector {
     }
   }
 
-  boolean hasFailed(NodeId replica, DirectoryView view, long now) {
+  boolean hasFailed(NodeId replica, ClusterView view, long now) {
     Long at = failsAt.get(replica);
     return silent.contains(replica)
         || (at != null && now - at >= 0)
@@ -56,7 +56,7 @@ final class ReplicaFailureDetector {
   }
 
   /** A restarted DIR also reports the healthy nodes as offline, until their first heartbeat. */
-  private static boolean hasGoneSilent(ServiceStatus osd) {
+  private static boolean hasGoneSilent(RegisteredNode osd) {
     return !osd.online() && osd.silentMillis() != Long.MAX_VALUE;
   }
 }

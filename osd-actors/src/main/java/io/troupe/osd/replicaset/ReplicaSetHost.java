@@ -1,8 +1,8 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -172,7 +172,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     try {
       OrphanedReplicaDirectories left =
           OrphanedReplicaDirectories.renameIn(
-              directory, localGroups().stream().map(OsdSet::ofLog).collect(Collectors.toSet()));
+              directory, localGroups().stream().map(ReplicaSet::ofLog).collect(Collectors.toSet()));
       blocking.execute(left::delete);
     } catch (IOException e) {
       LOG.warn("event=copies-not-deleted cause=\"{}\"", e.getMessage());
@@ -284,18 +284,18 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
         .stream()
         .filter(name -> !name.isEmpty() && name.indexOf('/') > 0)
         .map(PartitionId::of)
-        .filter(id -> OsdSet.ofLog(id) != 0)
+        .filter(id -> ReplicaSet.ofLog(id) != 0)
         .toList();
   }
 
   @Override
-  public List<GroupMembershipReconciler.CatalogEntry> catalogGroups(DirectoryView view) {
+  public List<GroupMembershipReconciler.CatalogEntry> catalogGroups(ClusterView view) {
     return listed.of(view.sets());
   }
 
   @Override
   public GroupRanges ranges(PartitionId id) {
-    return ReplicatedRecordStore.ranges(OsdSet.ofLog(id));
+    return ReplicatedRecordStore.ranges(ReplicaSet.ofLog(id));
   }
 
   /** Sets are not removed. */
@@ -311,7 +311,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   @Override
   public void joined(PartitionId id, ReplicationGroupHandle group) {
-    int set = OsdSet.ofLog(id);
+    int set = ReplicaSet.ofLog(id);
     members.join(
         set, group, new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams));
     groups.put(set, group);
@@ -331,7 +331,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   @Override
   public void mastershipChanged(PartitionId id) {
-    int set = OsdSet.ofLog(id);
+    int set = ReplicaSet.ofLog(id);
     blocking.execute(() -> locked(set, () -> serveIfMaster(set)));
   }
 
@@ -411,13 +411,13 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
 
   @Override
   public boolean declinesMastership(PartitionId id) {
-    return hasDiskFault(OsdSet.ofLog(id));
+    return hasDiskFault(ReplicaSet.ofLog(id));
   }
 
   /** Syncs all acknowledged writes first, so that the next master has them. */
   @Override
   public void moveMaster(PartitionId id, ReplicationGroupHandle group, NodeId to) {
-    int set = OsdSet.ofLog(id);
+    int set = ReplicaSet.ofLog(id);
     blocking.execute(() -> locked(set, () -> handOver(set, group, to)));
   }
 
@@ -456,7 +456,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     StreamPeerSegmentClient peers =
         new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams);
     long segmentBytes =
-        OsdSet.codeOf(set).isPresent()
+        ReplicaSet.codeOf(set).isPresent()
             ? Math.min(settings.segmentBytes(), CodedDisk.MAX_SEGMENT_BYTES)
             : settings.segmentBytes();
     try {
@@ -502,7 +502,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   /** Also deletes the replica, so that a rejoining node starts empty. */
   @Override
   public void left(PartitionId id) {
-    int set = OsdSet.ofLog(id);
+    int set = ReplicaSet.ofLog(id);
     groups.remove(set);
     ReplicaSetMaster before = served.remove(set);
     if (before != null) {

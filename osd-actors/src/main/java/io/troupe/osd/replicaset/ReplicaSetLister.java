@@ -1,6 +1,6 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.sharding.group.GroupMembershipReconciler;
 import java.util.List;
 
@@ -13,15 +13,18 @@ final class ReplicaSetLister {
   /** Later sets have higher numbers. Negative until the first listing. */
   private int newestAtStart = -1;
 
-  List<GroupMembershipReconciler.CatalogEntry> of(List<OsdSet> sets) {
+  List<GroupMembershipReconciler.CatalogEntry> of(List<ReplicaSet> sets) {
     if (newestAtStart < 0) {
-      newestAtStart = sets.stream().mapToInt(OsdSet::number).max().orElse(0);
+      newestAtStart = sets.stream().mapToInt(ReplicaSet::number).max().orElse(0);
     }
     return sets.stream()
         .map(
             s ->
                 new GroupMembershipReconciler.CatalogEntry(
-                    OsdSet.log(s.number()), s.keepers(), s.number() > newestAtStart, s.witnesses()))
+                    ReplicaSet.log(s.number()),
+                    s.keepers(),
+                    s.number() > newestAtStart,
+                    s.witnesses()))
         .toList();
   }
 }

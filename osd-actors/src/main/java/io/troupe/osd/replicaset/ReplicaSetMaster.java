@@ -1,6 +1,6 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -148,7 +148,8 @@ final class ReplicaSetMaster {
             member, replicaSetClient, notes, PAUSE, () -> !leadership.hasEnded(), onDiskFailure);
     this.disk = copied;
     ObjectIndexRecordStore watched = copied.watched(all);
-    this.coder = OsdSet.codeOf(set).map(code -> new SetCoder(set, code, coding, copied, watched));
+    this.coder =
+        ReplicaSet.codeOf(set).map(code -> new SetCoder(set, code, coding, copied, watched));
     try {
       notes.write(MASTER_NOTE, Optional.of(masterToken));
       this.store =

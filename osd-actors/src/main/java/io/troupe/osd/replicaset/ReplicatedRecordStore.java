@@ -1,6 +1,6 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.time.Deadline;
 import io.troupe.lsm.Cursor;
@@ -71,7 +71,7 @@ final class ReplicatedRecordStore
   }
 
   static String name(int set, String index) {
-    return OsdSet.indices(set) + index;
+    return ReplicaSet.indices(set) + index;
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.troupe.osd.replicaset;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
@@ -81,7 +81,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
 
   @Override
   public List<Member> members() {
-    DirectoryView view = dirViewCache.view();
+    ClusterView view = dirViewCache.view();
     List<MemberStatus> known = group.status().members();
     List<NodeId> witnesses = group.witnesses();
     if (known.isEmpty()) {
@@ -121,7 +121,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
     return now.members().isEmpty() ? UNKNOWN_VIEW : now.view();
   }
 
-  boolean isReachable(DirectoryView view, NodeId node) {
+  boolean isReachable(ClusterView view, NodeId node) {
     return backoffUntil.getOrDefault(node, Long.MIN_VALUE) < System.nanoTime()
         && view.service(node)
             .filter(s -> s.online() && s.record().stream().isPresent())
@@ -138,11 +138,11 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
 
   @Override
   public long freeBytes() {
-    DirectoryView view = dirViewCache.view();
+    ClusterView view = dirViewCache.view();
     return members().stream()
         .filter(m -> m.isVoter() && m.isStaying()) // excludes members in backfill
         .flatMap(m -> view.service(m.node()).stream())
-        .filter(ServiceStatus::online)
+        .filter(RegisteredNode::online)
         .mapToLong(s -> s.record().freeBytes())
         .min()
         .orElse(Long.MAX_VALUE);
@@ -224,7 +224,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
       int segment,
       long offset,
       MemorySegment memory) {
-    DirectoryView view = dirViewCache.view(); // read once, because the view may change
+    ClusterView view = dirViewCache.view(); // read once, because the view may change
     Optional<StreamEndpoint> endpoint =
         view.service(member)
             .filter(s -> isReachable(view, member))
@@ -317,8 +317,8 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
 
   @Override
   public List<Member> peers() {
-    DirectoryView view = dirViewCache.view();
-    OsdSet listed =
+    ClusterView view = dirViewCache.view();
+    ReplicaSet listed =
         view.set(set)
             .orElseThrow(
                 () ->

@@ -1,11 +1,11 @@
 package io.troupe.osd.replicaset;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -46,10 +46,10 @@ record StreamShardClient(
 
   @Override
   public List<ShardHost> hosts() {
-    DirectoryView view = dirViewCache.view();
+    ClusterView view = dirViewCache.view();
     ClusterPolicies policies = dirViewCache.policies();
     PlacementWeights weights = placement.weightsOfSet(view, policies, set);
-    SiteList sites = policies.sitesOf(OsdSet.log(set));
+    SiteList sites = policies.sitesOf(ReplicaSet.log(set));
     return view.services().stream()
         .filter(s -> s.record().has(Role.OSD) || s.record().isGivenUp())
         .map(s -> host(s, weights, site(sites, policies.siteOf(s.record().node()))))
@@ -61,12 +61,12 @@ record StreamShardClient(
         ? ShardHost.Site.ANY
         : new ShardHost.Site(
             sites.names().indexOf(name),
-            sites.share(name, OsdSet.codeOf(set).map(ErasureCode::shards).orElse(0)));
+            sites.share(name, ReplicaSet.codeOf(set).map(ErasureCode::shards).orElse(0)));
   }
 
   private static ShardHost host(
-      ServiceStatus status, PlacementWeights weights, ShardHost.Site site) {
-    ServiceRecord osd = status.record();
+      RegisteredNode status, PlacementWeights weights, ShardHost.Site site) {
+    NodeRegistration osd = status.record();
     return new ShardHost(
         osd.node(),
         state(status, weights),
@@ -78,7 +78,7 @@ record StreamShardClient(
         site);
   }
 
-  private static ShardHost.State state(ServiceStatus status, PlacementWeights weights) {
+  private static ShardHost.State state(RegisteredNode status, PlacementWeights weights) {
     if (status.record().isGivenUp()) {
       return ShardHost.State.REMOVED;
     }

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
@@ -34,8 +35,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 final class DamagedFileReporterTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private static final VolumeRecord VOLUME =
-      new VolumeRecord(
+  private static final RegisteredVolume VOLUME =
+      new RegisteredVolume(
           new VolumeId(new UUID(1, 2)),
           "home",
           new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
@@ -56,7 +57,7 @@ final class DamagedFileReporterTest {
     }
 
     @Override
-    public Optional<VolumeRecord> volume(VolumeId id) {
+    public Optional<RegisteredVolume> volume(VolumeId id) {
       return unknown-- > 0 ? Optional.empty() : Optional.of(VOLUME);
     }
 

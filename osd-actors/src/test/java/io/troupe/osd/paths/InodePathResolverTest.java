@@ -3,6 +3,7 @@ package io.troupe.osd.paths;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -30,8 +31,8 @@ final class InodePathResolverTest {
   private static final long FILE = 8;
   private static final long UNNAMED = 9;
 
-  private static final VolumeRecord VOLUME =
-      new VolumeRecord(
+  private static final RegisteredVolume VOLUME =
+      new RegisteredVolume(
           new VolumeId(new UUID(1, 2)),
           "home",
           new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),

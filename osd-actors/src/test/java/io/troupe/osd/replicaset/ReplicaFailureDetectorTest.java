@@ -2,10 +2,10 @@ package io.troupe.osd.replicaset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.NodeId;
@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ReplicaFailureDetectorTest {
   private static final NodeId OSD = new NodeId(new UUID(0, 1));
   private static final long LATER = ReplicaFailureDetector.GRACE_NANOS;
-  private static final DirectoryView ONLINE = view(true, 0);
+  private static final ClusterView ONLINE = view(true, 0);
 
   private final ReplicaFailureDetector failures = new ReplicaFailureDetector();
 
-  private static DirectoryView view(boolean online, long silentMillis) {
-    var osd = new ServiceRecord(OSD, List.of(Role.OSD), "h:1", Optional.empty(), 1, 1);
-    return new DirectoryView(
-        ViewVersion.NONE, List.of(new ServiceStatus(osd, online, silentMillis)), List.of());
+  private static ClusterView view(boolean online, long silentMillis) {
+    var osd = new NodeRegistration(OSD, List.of(Role.OSD), "h:1", Optional.empty(), 1, 1);
+    return new ClusterView(
+        ViewVersion.NONE, List.of(new RegisteredNode(osd, online, silentMillis)), List.of());
   }
 
   @ParameterizedTest

@@ -2,8 +2,8 @@ package io.troupe.osd.replicaset;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import io.troupe.osd.store.DirectorySegmentDisk;
 import io.troupe.sharding.group.GroupMembershipReconciler;
@@ -71,8 +71,8 @@ final class ReplicaLifecycleTest {
         .isEmpty();
   }
 
-  private static OsdSet set(int number) {
-    return new OsdSet(number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))));
+  private static ReplicaSet set(int number) {
+    return new ReplicaSet(number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))));
   }
 
   /**

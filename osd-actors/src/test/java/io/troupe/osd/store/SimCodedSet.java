@@ -2,7 +2,7 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -203,7 +203,7 @@ final class SimCodedSet {
     this.random = random;
     this.code = code;
     this.rules = rules;
-    this.id = OsdId.ofSet(OsdSet.nextNumber(List.of(), Optional.of(code)).orElseThrow());
+    this.id = OsdId.ofSet(ReplicaSet.nextNumber(List.of(), Optional.of(code)).orElseThrow());
     this.client = new SimShardClient(random.nextLong(), 0);
     this.sharesHosts = random.nextBoolean();
     client.beforeRequest = () -> concurrently.run();

@@ -1,10 +1,11 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -35,7 +36,7 @@ final class CatalogMembershipUpdates {
       PartitionChange change,
       Predicate<NodeId> online) {
     String name = volumeName + "/" + number;
-    Optional<VolumeRecord> volume = state.volume(volumeName);
+    Optional<RegisteredVolume> volume = state.volume(volumeName);
     Optional<PartitionRecord> partition = volume.flatMap(v -> v.partition(number));
     if (volume.isEmpty() || partition.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no partition " + name);
@@ -167,12 +168,12 @@ final class CatalogMembershipUpdates {
       ClusterCatalogState state, List<PartitionStatus> partitions) {
     ClusterCatalogState next = state;
     for (PartitionStatus p : partitions) {
-      int set = OsdSet.ofLog(p.partition());
+      int set = ReplicaSet.ofLog(p.partition());
       if (set != 0) {
         next = markInitialized(reported(next, set, p), set, p);
         continue;
       }
-      Optional<VolumeRecord> volume = next.volume(p.partition().volume());
+      Optional<RegisteredVolume> volume = next.volume(p.partition().volume());
       int number = p.partition().number();
       Optional<PartitionRecord> record = volume.flatMap(v -> v.partition(number));
       if (record.isPresent() && record.get().view() < p.view()) {

@@ -10,6 +10,7 @@ import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
@@ -68,7 +69,7 @@ final class ClusterCatalogBehavior
   private record Retry() implements DirServiceCommand.Local {}
 
   /** Repeats a request that a partition could not execute yet. */
-  private record RetryPartition(VolumeRecord asked, PartitionId partition)
+  private record RetryPartition(RegisteredVolume asked, PartitionId partition)
       implements DirServiceCommand.Local {}
 
   /** The first command after recovery; others are stashed until it completes. */
@@ -82,7 +83,7 @@ final class ClusterCatalogBehavior
   /** The clock that measures how long services have been silent. */
   private final InstantSource time;
 
-  private final VolumeLifecycleWaiters<VolumeRecord> creators = new VolumeLifecycleWaiters<>();
+  private final VolumeLifecycleWaiters<RegisteredVolume> creators = new VolumeLifecycleWaiters<>();
   private final VolumeLifecycleWaiters<Done> removers = new VolumeLifecycleWaiters<>();
   private final TimerScheduler<DirServiceCommand> timers;
   private final MasterBalancer masterBalancer;
@@ -349,7 +350,7 @@ final class ClusterCatalogBehavior
 
   private Effect<ClusterCatalogState> create(
       ClusterCatalogState state, DirServiceCommand.CreateVolume command) {
-    Optional<VolumeRecord> earlier =
+    Optional<RegisteredVolume> earlier =
         state
             .volume(command.name())
             .filter(
@@ -374,7 +375,7 @@ final class ClusterCatalogBehavior
     if (!(sets instanceof Result.Ok<ClusterCatalogState>(ClusterCatalogState withSets))) {
       return Effect().reply(command.replyTo(), ((Result.Failed<ClusterCatalogState>) sets).as());
     }
-    Result<VolumeRecord> plan =
+    Result<RegisteredVolume> plan =
         core.volumes.planVolume(
             names.sites(),
             withSets,
@@ -385,8 +386,8 @@ final class ClusterCatalogBehavior
             newVolumeId(command.requestId()),
             time.instant());
     return switch (plan) {
-      case Result.Failed<VolumeRecord> f -> Effect().reply(command.replyTo(), f);
-      case Result.Ok<VolumeRecord>(VolumeRecord volume) ->
+      case Result.Failed<RegisteredVolume> f -> Effect().reply(command.replyTo(), f);
+      case Result.Ok<RegisteredVolume>(RegisteredVolume volume) ->
           Effect()
               .persist(withSets.with(volume).with(withSets.policies().with(volume.id(), names)))
               .thenRun(
@@ -409,7 +410,7 @@ final class ClusterCatalogBehavior
   }
 
   private Effect<ClusterCatalogState> onRepeatedCreate(
-      VolumeRecord volume, ActorRef<Result<VolumeRecord>> replyTo) {
+      RegisteredVolume volume, ActorRef<Result<RegisteredVolume>> replyTo) {
     if (volume.state() == VolumeRecord.State.ACTIVE) {
       return Effect().reply(replyTo, Result.ok(volume));
     }
@@ -430,7 +431,7 @@ final class ClusterCatalogBehavior
         command.replyTo());
   }
 
-  private Result<VolumeRecord> noSpace() {
+  private Result<RegisteredVolume> noSpace() {
     return leadership.group().isHandingOverForSpace()
         ? Result.failed(
             Errno.EAGAIN,
@@ -454,12 +455,12 @@ final class ClusterCatalogBehavior
 
   private Effect<ClusterCatalogState> remove(
       ClusterCatalogState state, DirServiceCommand.RemoveVolume command) {
-    Optional<VolumeRecord> volume = state.volume(command.name());
+    Optional<RegisteredVolume> volume = state.volume(command.name());
     if (volume.isEmpty()) {
       return Effect()
           .reply(command.replyTo(), Result.failed(Errno.ENOENT, "no volume " + command.name()));
     }
-    VolumeRecord removing = volume.get().in(VolumeRecord.State.REMOVING);
+    RegisteredVolume removing = volume.get().in(VolumeRecord.State.REMOVING);
     boolean alreadyRemoving = removing.equals(volume.get());
     if (removers.isFull(removing.id()) || (!alreadyRemoving && VolumePlanner.isBusy(state))) {
       return Effect()
@@ -596,7 +597,7 @@ final class ClusterCatalogBehavior
     return isStillRequested(state, answer.asked()) && work.isPending(answer);
   }
 
-  private static boolean isStillRequested(ClusterCatalogState state, VolumeRecord asked) {
+  private static boolean isStillRequested(ClusterCatalogState state, RegisteredVolume asked) {
     return state.volume(asked.id()).filter(v -> v.state() == asked.state()).isPresent();
   }
 
@@ -605,8 +606,8 @@ final class ClusterCatalogBehavior
    * there is space.
    */
   private Effect<ClusterCatalogState> abortCreation(
-      ClusterCatalogState state, VolumeRecord volume, String reason) {
-    VolumeRecord removing = volume.in(VolumeRecord.State.REMOVING);
+      ClusterCatalogState state, RegisteredVolume volume, String reason) {
+    RegisteredVolume removing = volume.in(VolumeRecord.State.REMOVING);
     return Effect()
         .persist(state.with(removing))
         .thenRun(
@@ -619,7 +620,7 @@ final class ClusterCatalogBehavior
 
   private Effect<ClusterCatalogState> onPartitionReply(
       ClusterCatalogState state, PartitionLifecycleRequester.PartitionReply answer) {
-    VolumeRecord asked = answer.asked();
+    RegisteredVolume asked = answer.asked();
     if (answer.result() instanceof Result.Failed<Done>(Errno errno, String detail)) {
       if (errno == Errno.ENOSPC
           && asked.state() == VolumeRecord.State.CREATING

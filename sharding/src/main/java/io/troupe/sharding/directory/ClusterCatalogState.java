@@ -3,10 +3,11 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -41,16 +42,16 @@ import java.util.stream.Collectors;
  * @param storedPolicies empty if there are none, as before {@link ProtocolVersions#CODES}
  */
 public record ClusterCatalogState(
-    List<ServiceRecord> services,
-    List<VolumeRecord> volumes,
+    List<NodeRegistration> services,
+    List<RegisteredVolume> volumes,
     Optional<PartitionRecord> dirGroup,
     @AddedInLaterRelease int protocol,
-    @AddedInLaterRelease List<OsdSet> sets,
+    @AddedInLaterRelease List<ReplicaSet> sets,
     @AddedInLaterRelease List<NodeId> draining,
     @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies)
     implements KryoSerializable, Essential {
   /** The legacy format, without the DIR's membership. */
-  record Former(List<ServiceRecord> services, List<VolumeRecord> volumes)
+  record Former(List<NodeRegistration> services, List<RegisteredVolume> volumes)
       implements KryoSerializable {}
 
   /** Estimated size of one record, without its strings. */
@@ -95,19 +96,19 @@ public record ClusterCatalogState(
   /** An upper bound on the serialized size. */
   long sizeBytes() {
     long size = dirGroup.map(ClusterCatalogState::bytes).orElse(0L);
-    for (ServiceRecord s : services) {
+    for (NodeRegistration s : services) {
       size += SERVICE_BYTES + bytes(s.address());
       size += bytes(s.zone());
       size += s.stream().map(e -> bytes(e.hostId() + e.driverDirectory() + e.udp())).orElse(0L);
     }
-    for (VolumeRecord v : volumes) {
+    for (RegisteredVolume v : volumes) {
       size += VOLUME_BYTES + bytes(v.name());
       for (PartitionRecord p : v.partitions()) {
         size += bytes(p);
       }
     }
     size += (long) MEMBER_BYTES * draining.size();
-    for (OsdSet s : sets) {
+    for (ReplicaSet s : sets) {
       size += bytes(s.keepers()) + (long) MEMBER_BYTES * s.witnesses().size();
     }
     for (NodePolicies n : policies().nodes()) {
@@ -157,14 +158,14 @@ public record ClusterCatalogState(
   }
 
   /** Finds a volume by name, preferring one that is not being removed. */
-  Optional<VolumeRecord> volume(String name) {
+  Optional<RegisteredVolume> volume(String name) {
     return volumes.stream()
         .filter(v -> v.name().equals(name))
         .min(Comparator.comparing(v -> v.state() == VolumeRecord.State.REMOVING));
   }
 
-  ClusterCatalogState with(VolumeRecord volume) {
-    List<VolumeRecord> next = new ArrayList<>(volumes);
+  ClusterCatalogState with(RegisteredVolume volume) {
+    List<RegisteredVolume> next = new ArrayList<>(volumes);
     next.removeIf(v -> v.id().equals(volume.id()));
     next.add(volume);
     return new ClusterCatalogState(
@@ -188,7 +189,8 @@ public record ClusterCatalogState(
 
   private Result<Optional<ClusterCatalogState>> changed(
       String name, UnaryOperator<VolumePolicy> change) {
-    Optional<VolumeRecord> found = volume(name).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
+    Optional<RegisteredVolume> found =
+        volume(name).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
     if (found.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no volume " + name);
     }
@@ -199,7 +201,7 @@ public record ClusterCatalogState(
             .map(this::with));
   }
 
-  ClusterCatalogState without(VolumeRecord volume) {
+  ClusterCatalogState without(RegisteredVolume volume) {
     return new ClusterCatalogState(
             services,
             volumes.stream().filter(v -> !v.id().equals(volume.id())).toList(),
@@ -211,13 +213,13 @@ public record ClusterCatalogState(
         .with(policies().with(volume.id(), VolumePolicyNames.DEFAULT));
   }
 
-  Optional<VolumeRecord> volume(VolumeId id) {
+  Optional<RegisteredVolume> volume(VolumeId id) {
     return volumes.stream().filter(v -> v.id().equals(id)).findFirst();
   }
 
   /** Adds or replaces replica sets. */
-  ClusterCatalogState with(List<OsdSet> changed) {
-    List<OsdSet> next = new ArrayList<>(sets);
+  ClusterCatalogState with(List<ReplicaSet> changed) {
+    List<ReplicaSet> next = new ArrayList<>(sets);
     next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
     next.addAll(changed);
     return new ClusterCatalogState(
@@ -225,15 +227,15 @@ public record ClusterCatalogState(
   }
 
   /** Adds replica sets that belong to a placement policy. */
-  ClusterCatalogState withNewSets(List<OsdSet> created, String placement) {
-    return with(created).with(policies().withSets(created, placement));
+  ClusterCatalogState withNewSets(List<ReplicaSet> created, String placement) {
+    return with(created).with(policies().withReplicaSets(created, placement));
   }
 
-  ClusterCatalogState withServices(List<ServiceRecord> others) {
+  ClusterCatalogState withServices(List<NodeRegistration> others) {
     Set<NodeId> present =
         others.stream()
             .filter(s -> !s.isGivenUp())
-            .map(ServiceRecord::node)
+            .map(NodeRegistration::node)
             .collect(Collectors.toSet());
     return new ClusterCatalogState(
             others, volumes, dirGroup, protocol, sets, draining, storedPolicies)
@@ -264,11 +266,11 @@ public record ClusterCatalogState(
    *
    * @param isAbandoned selects the nodes that are not expected to return
    */
-  ClusterCatalogState withCommonProtocol(Predicate<ServiceRecord> isAbandoned) {
+  ClusterCatalogState withCommonProtocol(Predicate<NodeRegistration> isAbandoned) {
     int common =
         services.stream()
             .filter(s -> !s.isGivenUp() && !isAbandoned.test(s))
-            .mapToInt(ServiceRecord::protocol)
+            .mapToInt(NodeRegistration::protocol)
             .min()
             .orElse(protocol);
     return common <= protocol
@@ -277,8 +279,8 @@ public record ClusterCatalogState(
             services, volumes, dirGroup, common, sets, draining, storedPolicies);
   }
 
-  ClusterCatalogState with(ServiceRecord service) {
-    List<ServiceRecord> next = new ArrayList<>(services);
+  ClusterCatalogState with(NodeRegistration service) {
+    List<NodeRegistration> next = new ArrayList<>(services);
     next.removeIf(s -> s.node().equals(service.node()));
     next.add(service);
     return withServices(next);

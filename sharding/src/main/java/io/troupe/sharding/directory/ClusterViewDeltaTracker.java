@@ -2,15 +2,15 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.ViewVersion;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import java.util.ArrayList;
@@ -48,12 +48,12 @@ final class ClusterViewDeltaTracker {
   /** Load always fluctuates, so it counts as changed only if it differs by more than a quarter. */
   private static final int LOAD_CHANGE_DIVISOR = 4;
 
-  private final VersionedMap<NodeId, ServiceStatus> services =
+  private final VersionedMap<NodeId, RegisteredNode> services =
       new VersionedMap<>(s -> s.record().node(), this::isSame);
-  private final VersionedMap<VolumeId, VolumeRecord> volumes =
-      new VersionedMap<>(VolumeRecord::id, VolumeRecord::equals);
-  private final VersionedMap<Integer, OsdSet> sets =
-      new VersionedMap<>(OsdSet::number, OsdSet::equals);
+  private final VersionedMap<VolumeId, RegisteredVolume> volumes =
+      new VersionedMap<>(RegisteredVolume::id, RegisteredVolume::equals);
+  private final VersionedMap<Integer, ReplicaSet> sets =
+      new VersionedMap<>(ReplicaSet::number, ReplicaSet::equals);
   private Optional<PartitionRecord> dirGroup = Optional.empty();
   private int protocol = ProtocolVersions.FIRST;
   private ViewVersion version = ViewVersion.NONE;
@@ -70,8 +70,8 @@ final class ClusterViewDeltaTracker {
 
   /** Records the current state, without replica sets. */
   void update(
-      List<ServiceStatus> nowServices,
-      List<VolumeRecord> nowVolumes,
+      List<RegisteredNode> nowServices,
+      List<RegisteredVolume> nowVolumes,
       Optional<PartitionRecord> nowDirGroup,
       int nowProtocol) {
     update(nowServices, nowVolumes, nowDirGroup, nowProtocol, List.of());
@@ -79,11 +79,11 @@ final class ClusterViewDeltaTracker {
 
   /** Records the current state. */
   void update(
-      List<ServiceStatus> nowServices,
-      List<VolumeRecord> nowVolumes,
+      List<RegisteredNode> nowServices,
+      List<RegisteredVolume> nowVolumes,
       Optional<PartitionRecord> nowDirGroup,
       int nowProtocol,
-      List<OsdSet> nowSets) {
+      List<ReplicaSet> nowSets) {
     long next = version.number() + 1;
     numberOfServices = nowServices.size();
     boolean changed = !nowDirGroup.equals(dirGroup) || nowProtocol != protocol;
@@ -106,15 +106,15 @@ final class ClusterViewDeltaTracker {
   }
 
   /** Adds the policies to a delta, unless its receiver has them. */
-  ClusterUpdate withPolicies(DirectoryNews news) {
+  ClusterUpdate withPolicies(ClusterViewDelta news) {
     boolean isKnown =
         !news.since().equals(ViewVersion.NONE) && news.since().number() >= policiesChangedAt;
     return new ClusterUpdate(news, isKnown ? Optional.empty() : Optional.of(policies));
   }
 
   /** The full current view. */
-  DirectoryView view() {
-    return new DirectoryView(
+  ClusterView view() {
+    return new ClusterView(
         version,
         services.changedAfter(-1),
         volumes.changedAfter(-1),
@@ -124,13 +124,13 @@ final class ClusterViewDeltaTracker {
   }
 
   /** The changes from the given version to the current one. */
-  DirectoryNews since(ViewVersion known) {
+  ClusterViewDelta since(ViewVersion known) {
     boolean all =
         known.incarnation() != version.incarnation()
             || known.number() > version.number() // the DIR was restored from a backup
             || known.number() < Math.max(services.purgedUpTo, volumes.purgedUpTo);
     long after = all ? -1 : known.number();
-    return new DirectoryNews(
+    return new ClusterViewDelta(
         all ? ViewVersion.NONE : known,
         version,
         services.changedAfter(after),
@@ -146,9 +146,9 @@ final class ClusterViewDeltaTracker {
    * Whether a status has no significant change. The silence is ignored: it changes constantly, and
    * is irrelevant while a service is online.
    */
-  private boolean isSame(ServiceStatus published, ServiceStatus now) {
-    ServiceRecord before = published.record();
-    ServiceRecord after = now.record();
+  private boolean isSame(RegisteredNode published, RegisteredNode now) {
+    NodeRegistration before = published.record();
+    NodeRegistration after = now.record();
     return published.online() == now.online()
         && published.clockAheadSeconds() == now.clockAheadSeconds()
         && published.drains() == now.drains()

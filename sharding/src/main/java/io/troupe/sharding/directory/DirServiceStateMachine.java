@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterUpdate;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.ViewVersion;
 import java.time.Instant;
 import java.util.Optional;
@@ -31,12 +31,12 @@ final class DirServiceStateMachine {
    *
    * @param inheritedView the newest view of the previous master that this node has seen
    */
-  DirServiceStateMachine(DirServiceSettings limits, Instant started, DirectoryView inheritedView) {
+  DirServiceStateMachine(DirServiceSettings limits, Instant started, ClusterView inheritedView) {
     this(limits, started, Optional.of(inheritedView));
   }
 
   private DirServiceStateMachine(
-      DirServiceSettings limits, Instant started, Optional<DirectoryView> inheritedView) {
+      DirServiceSettings limits, Instant started, Optional<ClusterView> inheritedView) {
     CatalogSizeLimit sizeLimit = new CatalogSizeLimit(inheritedView.isPresent());
     this.liveness = new ServiceLiveness(limits, started, inheritedView);
     this.services = new ServiceRegistrar(limits, liveness, sizeLimit);
@@ -51,13 +51,13 @@ final class DirServiceStateMachine {
     history.begin(incarnation);
   }
 
-  DirectoryView view(ClusterCatalogState state, Instant now) {
+  ClusterView view(ClusterCatalogState state, Instant now) {
     updateHistory(state, now);
     return history.view();
   }
 
   /** The changes since the given view. */
-  DirectoryNews changesSince(ClusterCatalogState state, ViewVersion known, Instant now) {
+  ClusterViewDelta changesSince(ClusterCatalogState state, ViewVersion known, Instant now) {
     updateHistory(state, now);
     return history.since(known);
   }

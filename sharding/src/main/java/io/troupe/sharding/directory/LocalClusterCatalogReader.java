@@ -1,7 +1,7 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.lsm.pekko.LsmStores;
 import java.time.Duration;
@@ -56,14 +56,14 @@ public final class LocalClusterCatalogReader {
   }
 
   /** This node's replica of the catalog, in which all nodes count as offline. */
-  public static Optional<DirectoryView> catalog(ActorSystem<?> system) {
+  public static Optional<ClusterView> catalog(ActorSystem<?> system) {
     return read(system)
         .map(
             state ->
-                new DirectoryView(
+                new ClusterView(
                     ViewVersion.NONE,
                     state.services().stream()
-                        .map(s -> new ServiceStatus(s, false, Long.MAX_VALUE))
+                        .map(s -> new RegisteredNode(s, false, Long.MAX_VALUE))
                         .toList(),
                     state.volumes(),
                     state.dirGroup(),

@@ -3,8 +3,8 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
@@ -225,8 +225,8 @@ final class MasterBalancer {
   }
 
   /** The last reported size of a set, or 0 if there was no report. */
-  long bytes(OsdSet set) {
-    return bytes.getOrDefault(OsdSet.log(set.number()), 0L);
+  long bytes(ReplicaSet set) {
+    return bytes.getOrDefault(ReplicaSet.log(set.number()), 0L);
   }
 
   /** Requests a manual move of the master. */
@@ -375,7 +375,7 @@ final class MasterBalancer {
    * the missing data.
    */
   private static boolean isBackfillingSet(PartitionStatus p) {
-    return OsdSet.ofLog(p.partition()) != 0
+    return ReplicaSet.ofLog(p.partition()) != 0
         && p.members().stream().anyMatch(m -> !m.votes() || m.percent() < 100);
   }
 

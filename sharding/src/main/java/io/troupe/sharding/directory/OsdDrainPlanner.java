@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
@@ -45,7 +45,7 @@ final class OsdDrainPlanner {
       return Result.failed(Errno.EINVAL, shortage.get());
     }
     int left = liveness.eligibleOsds(next, now).size();
-    Optional<VolumeRecord> tooWide =
+    Optional<RegisteredVolume> tooWide =
         state.volumes().stream()
             .filter(v -> v.policy().replicas() == 1 && v.policy().striping().width() > left)
             .findFirst();
@@ -59,7 +59,7 @@ final class OsdDrainPlanner {
 
   /** Says which placement policy would have too few OSDs without the draining one, if any. */
   private Optional<String> drainShortage(ClusterCatalogState state, NodeId draining, Instant now) {
-    for (VolumeRecord volume : state.volumes()) {
+    for (RegisteredVolume volume : state.volumes()) {
       String policy = state.policies().volume(volume.id()).placement();
       if (policy.isEmpty()
           || planner
@@ -75,7 +75,7 @@ final class OsdDrainPlanner {
       List<Redundancy> used =
           state.sets().stream()
               .filter(s -> state.policies().placementOfSet(s.number()).equals(policy))
-              .map(OsdSet::redundancy)
+              .map(ReplicaSet::redundancy)
               .toList();
       if (!sites.sites().isEmpty()) {
         String site = state.policies().siteOf(draining);

@@ -1,6 +1,7 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -20,7 +21,7 @@ final class PartitionLifecycleRequester {
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
 
   /** A partition's reply, with the volume record that caused the request. */
-  record PartitionReply(VolumeRecord asked, PartitionId partition, Result<Done> result)
+  record PartitionReply(RegisteredVolume asked, PartitionId partition, Result<Done> result)
       implements DirServiceCommand.Local {}
 
   private final ActorContext<DirServiceCommand> context;
@@ -34,14 +35,14 @@ final class PartitionLifecycleRequester {
   }
 
   /** Asks all partitions that have not acknowledged. Requests are idempotent. */
-  void ask(VolumeRecord volume) {
+  void ask(RegisteredVolume volume) {
     if (volume.state() != VolumeRecord.State.ACTIVE) {
       acks.missing(volume).forEach(partition -> ask(volume, partition));
     }
   }
 
   /** Asks one of its partitions. */
-  void ask(VolumeRecord volume, PartitionId partition) {
+  void ask(RegisteredVolume volume, PartitionId partition) {
     ActorRef<Result<Done>> replyHandler = replyHandler(volume, partition);
     volumes.accept(
         partition,
@@ -51,7 +52,7 @@ final class PartitionLifecycleRequester {
   }
 
   /** Spawns an actor that forwards one reply or a timeout, and stops. */
-  private ActorRef<Result<Done>> replyHandler(VolumeRecord asked, PartitionId partition) {
+  private ActorRef<Result<Done>> replyHandler(RegisteredVolume asked, PartitionId partition) {
     ActorRef<DirServiceCommand> self = context.getSelf();
     return context.spawnAnonymous(
         Behaviors.<Result<Done>>withTimers(

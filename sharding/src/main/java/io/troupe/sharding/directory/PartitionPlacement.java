@@ -1,9 +1,9 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
@@ -54,14 +54,14 @@ final class PartitionPlacement {
    * Returns the volume with the desired members of its partitions in the sites. Members that fit
    * stay.
    */
-  static Result<VolumeRecord> moveTo(
+  static Result<RegisteredVolume> moveTo(
       SiteRule sites,
       ClusterCatalogState state,
-      VolumeRecord volume,
+      RegisteredVolume volume,
       int minMembers,
       List<NodeId> online) {
     Map<NodeId, Integer> load = load(state);
-    VolumeRecord moved = volume;
+    RegisteredVolume moved = volume;
     for (int i = 0; i < volume.partitions().size(); i++) {
       PartitionRecord partition = volume.partitions().get(i);
       List<NodeId> current = partition.wanted();
@@ -106,7 +106,7 @@ final class PartitionPlacement {
           Errno.EINVAL,
           "metadata replicas must be 1 to " + MAX_METADATA_REPLICAS + ", not " + metadataReplicas);
     }
-    List<ServiceRecord> left =
+    List<NodeRegistration> left =
         new ArrayList<>(ReplicaSetPlacement.records(state.services(), online));
     Optional<Result<List<NodeId>>> shortage =
         sites.shortage(
@@ -118,13 +118,13 @@ final class PartitionPlacement {
     if (shortage.isPresent()) {
       return shortage.get();
     }
-    List<ServiceRecord> members = new ArrayList<>();
+    List<NodeRegistration> members = new ArrayList<>();
     while (members.size() < metadataReplicas && !left.isEmpty()) {
-      ServiceRecord next =
+      NodeRegistration next =
           Collections.min(
               sites.preferred(
-                  left, members.stream().map(ServiceRecord::node).toList(), metadataReplicas),
-              Comparator.comparing((ServiceRecord s) -> !current.contains(s.node()))
+                  left, members.stream().map(NodeRegistration::node).toList(), metadataReplicas),
+              Comparator.comparing((NodeRegistration s) -> !current.contains(s.node()))
                   .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(members, s))
                   .thenComparing(s -> load.getOrDefault(s.node(), 0))
                   .thenComparing(s -> s.node().toString()));
@@ -138,6 +138,6 @@ final class PartitionPlacement {
           "%d metadata replicas need as many MRCs, but only %d of %d are online"
               .formatted(metadataReplicas, members.size(), registered));
     }
-    return Result.ok(members.stream().map(ServiceRecord::node).toList());
+    return Result.ok(members.stream().map(NodeRegistration::node).toList());
   }
 }

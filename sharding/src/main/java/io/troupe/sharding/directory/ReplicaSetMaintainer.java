@@ -1,7 +1,7 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,13 +55,13 @@ final class ReplicaSetMaintainer {
    * @param bytes the size of a set, or 0 if unknown
    */
   Optional<ClusterCatalogState> repairSets(
-      ClusterCatalogState state, ToLongFunction<OsdSet> bytes, Instant now) {
+      ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
     if (state.sets().isEmpty()) {
       return Optional.empty();
     }
-    List<ServiceRecord> online = liveness.onlineOsds(state, now);
-    List<ServiceRecord> eligibleOsds = liveness.eligibleOsds(state, now);
-    List<OsdSet> healed =
+    List<NodeRegistration> online = liveness.onlineOsds(state, now);
+    List<NodeRegistration> eligibleOsds = liveness.eligibleOsds(state, now);
+    List<ReplicaSet> healed =
         ReplicaSetPlacement.repair(
             planner.rules(state, now),
             state.sets(),
@@ -72,7 +72,7 @@ final class ReplicaSetMaintainer {
     if (!healed.isEmpty()) {
       return Optional.of(state.with(healed));
     }
-    List<OsdSet> witnessed =
+    List<ReplicaSet> witnessed =
         witnesses.changes(
             state, eligibleOsds, node -> liveness.needsReplacement(state, node, now), now);
     if (!witnessed.isEmpty()) {
@@ -81,7 +81,7 @@ final class ReplicaSetMaintainer {
     if (now.isBefore(nextMove) || !ReplicaSetPlacement.isStable(state.sets(), online)) {
       return Optional.empty();
     }
-    Optional<OsdSet> moved = move(state, online, bytes, now);
+    Optional<ReplicaSet> moved = move(state, online, bytes, now);
     if (moved.isEmpty() || state.draining().isEmpty()) {
       // drains are not paced, since an operator may be waiting
       nextMove = now.plus(MOVE_INTERVAL);
@@ -89,10 +89,10 @@ final class ReplicaSetMaintainer {
     return moved.map(m -> state.with(List.of(m)));
   }
 
-  private Optional<OsdSet> move(
+  private Optional<ReplicaSet> move(
       ClusterCatalogState state,
-      List<ServiceRecord> online,
-      ToLongFunction<OsdSet> bytes,
+      List<NodeRegistration> online,
+      ToLongFunction<ReplicaSet> bytes,
       Instant now) {
     Set<NodeId> leaving = new HashSet<>(state.draining());
     online.stream().filter(s -> s.storageFault().isPresent()).forEach(s -> leaving.add(s.node()));
@@ -112,9 +112,9 @@ final class ReplicaSetMaintainer {
    * @param bytes the size of a set, or 0 if unknown
    */
   Optional<ClusterCatalogState> addSets(
-      ClusterCatalogState state, ToLongFunction<OsdSet> bytes, Instant now) {
-    List<ServiceRecord> eligibleOsds = liveness.eligibleOsds(state, now);
-    List<ServiceRecord> steady =
+      ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
+    List<NodeRegistration> eligibleOsds = liveness.eligibleOsds(state, now);
+    List<NodeRegistration> steady =
         eligibleOsds.stream().filter(s -> liveness.isOnlineFor(s, MIN_STABLE_UPTIME, now)).toList();
     if (steady.size() < eligibleOsds.size()
         && !steady.stream().allMatch(s -> liveness.isOnlineFor(s, MAX_GROWTH_DELAY, now))) {
@@ -123,14 +123,14 @@ final class ReplicaSetMaintainer {
     ClusterCatalogState next = state;
     for (String policy : usedPlacements(state)) {
       SetPlacementRules rules = planner.rules(next, now);
-      Optional<OsdSet> sample =
+      Optional<ReplicaSet> sample =
           next.sets().stream()
               .filter(rules.hasPlacement(policy))
               .findFirst()
               .filter(rules::mayRebalance);
       if (sample.isPresent()) {
         SiteRule sites = rules.sites(sample.get());
-        List<OsdSet> more =
+        List<ReplicaSet> more =
             ReplicaSetPlacement.additionalSets(
                 sites,
                 next.sets(),
@@ -160,8 +160,8 @@ final class ReplicaSetMaintainer {
    * once that member returns.
    */
   private boolean isRebalanced(
-      ClusterCatalogState state, ToLongFunction<OsdSet> bytes, Instant now) {
-    List<ServiceRecord> online = liveness.onlineOsds(state, now);
+      ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
+    List<NodeRegistration> online = liveness.onlineOsds(state, now);
     Set<NodeId> onlineNodes = ReplicaSetPlacement.nodes(online);
     return ReplicaSetPlacement.isStable(state.sets(), online)
         && state.sets().stream()

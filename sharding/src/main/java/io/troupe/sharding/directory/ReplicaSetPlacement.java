@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
@@ -42,12 +42,12 @@ final class ReplicaSetPlacement {
    * @param online the online OSDs, at least as many as a set has members
    * @param minCount the number of sets that one file needs
    */
-  static List<OsdSet> missing(
+  static List<ReplicaSet> missing(
       SiteRule sites,
-      List<OsdSet> known,
-      Predicate<OsdSet> sharesPolicy,
+      List<ReplicaSet> known,
+      Predicate<ReplicaSet> sharesPolicy,
       Redundancy redundancy,
-      List<ServiceRecord> online,
+      List<NodeRegistration> online,
       int minCount) {
     long present =
         known.stream()
@@ -55,15 +55,15 @@ final class ReplicaSetPlacement {
             .count();
     int wanted = Math.max(minCount, Math.min(MAX_SETS, online.size()));
     Map<NodeId, Integer> load = load(known);
-    List<OsdSet> all = new ArrayList<>(known);
+    List<ReplicaSet> all = new ArrayList<>(known);
     for (long i = present; i < wanted; i++) {
-      OptionalInt number = OsdSet.nextNumber(all, redundancy.code());
+      OptionalInt number = ReplicaSet.nextNumber(all, redundancy.code());
       if (number.isEmpty()) {
         break;
       }
       List<NodeId> chosen = choose(sites, online, redundancy.copies(), load);
       chosen.forEach(n -> load.merge(n, 1, Integer::sum));
-      all.add(new OsdSet(number.getAsInt(), PartitionRecord.first(chosen)));
+      all.add(new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen)));
     }
     return List.copyOf(all.subList(known.size(), all.size()));
   }
@@ -75,15 +75,15 @@ final class ReplicaSetPlacement {
    * @param sharesPolicy selects the sets of one placement policy
    * @param staying the eligible OSDs that the policy allows
    */
-  static List<OsdSet> additionalSets(
+  static List<ReplicaSet> additionalSets(
       SiteRule sites,
-      List<OsdSet> known,
-      Predicate<OsdSet> sharesPolicy,
-      List<ServiceRecord> staying) {
-    List<OsdSet> all = new ArrayList<>(known);
+      List<ReplicaSet> known,
+      Predicate<ReplicaSet> sharesPolicy,
+      List<NodeRegistration> staying) {
+    List<ReplicaSet> all = new ArrayList<>(known);
     known.stream()
         .filter(sharesPolicy)
-        .map(OsdSet::redundancy)
+        .map(ReplicaSet::redundancy)
         .distinct()
         .filter(
             redundancy ->
@@ -103,43 +103,43 @@ final class ReplicaSetPlacement {
    * @param needsReplacement whether an OSD is decommissioned or has been offline too long
    * @param bytes the size of a set, or 0 if unknown
    */
-  static List<OsdSet> repair(
+  static List<ReplicaSet> repair(
       SetPlacementRules rules,
-      List<OsdSet> known,
-      List<ServiceRecord> online,
-      List<ServiceRecord> targets,
+      List<ReplicaSet> known,
+      List<NodeRegistration> online,
+      List<NodeRegistration> targets,
       Predicate<NodeId> needsReplacement,
-      ToLongFunction<OsdSet> bytes) {
+      ToLongFunction<ReplicaSet> bytes) {
     Map<NodeId, Integer> load = load(known);
     Set<NodeId> present = nodes(online);
     Set<NodeId> full = full(online);
     Set<NodeId> targetNodes = nodes(targets);
     Predicate<NodeId> cannotBackfill =
         n -> full.contains(n) || (present.contains(n) && !targetNodes.contains(n));
-    Function<OsdSet, Optional<NodeId>> toReplace =
+    Function<ReplicaSet, Optional<NodeId>> toReplace =
         set ->
             memberToReplace(
                 set,
                 n -> needsReplacement.test(n) && !rules.sites(set).isCutOff(n, online),
                 cannotBackfill);
-    List<OsdSet> changed = new ArrayList<>();
+    List<ReplicaSet> changed = new ArrayList<>();
     long left =
-        OsdSet.healedAtOnce(online.size())
+        ReplicaSet.healedAtOnce(online.size())
             - known.stream().filter(s -> isBackfilling(s, present, full)).count();
-    List<OsdSet> mostDegradedFirst =
+    List<ReplicaSet> mostDegradedFirst =
         known.stream()
             .filter(
                 s -> toReplace.apply(s).isPresent() && s.keepers().spare(present::contains) >= 0)
             .sorted(
-                Comparator.comparingLong((OsdSet s) -> s.keepers().spare(present::contains))
+                Comparator.comparingLong((ReplicaSet s) -> s.keepers().spare(present::contains))
                     .thenComparing(s -> s.keepers().members().size()))
             .toList();
-    for (OsdSet set : mostDegradedFirst) {
+    for (ReplicaSet set : mostDegradedFirst) {
       // The replacement may be lost too. A set that is already changing does not count against the
       // limit.
       boolean isChanging = !set.keepers().isSettled();
       if (isChanging || left > 0) {
-        List<ServiceRecord> withSpace =
+        List<NodeRegistration> withSpace =
             rules.allowed(set, targets).stream()
                 .filter(
                     t ->
@@ -147,7 +147,7 @@ final class ReplicaSetPlacement {
                             ? t.hasRoom() || mayFit(t, set, online, load)
                             : fits(t, set, Stream.concat(known.stream(), changed.stream()), bytes))
                 .toList();
-        Optional<OsdSet> healed =
+        Optional<ReplicaSet> healed =
             withReplacement(
                 rules.sites(set),
                 set,
@@ -169,7 +169,7 @@ final class ReplicaSetPlacement {
    * @param cannotBackfill whether an OSD would be unable to finish a backfill
    */
   private static Optional<NodeId> memberToReplace(
-      OsdSet set, Predicate<NodeId> needsReplacement, Predicate<NodeId> cannotBackfill) {
+      ReplicaSet set, Predicate<NodeId> needsReplacement, Predicate<NodeId> cannotBackfill) {
     List<NodeId> wanted = set.replicas();
     return wanted.stream()
         .filter(needsReplacement)
@@ -181,11 +181,11 @@ final class ReplicaSetPlacement {
                     .findFirst());
   }
 
-  static boolean isFull(ServiceRecord s) {
+  static boolean isFull(NodeRegistration s) {
     return s.freeBytes() <= s.capacityBytes() / MIN_FREE_DIVISOR;
   }
 
-  private static Set<NodeId> full(List<ServiceRecord> services) {
+  private static Set<NodeId> full(List<NodeRegistration> services) {
     return nodes(services.stream().filter(ReplicaSetPlacement::isFull).toList());
   }
 
@@ -194,7 +194,10 @@ final class ReplicaSetPlacement {
    * client writes to all its sets.
    */
   private static boolean fits(
-      ServiceRecord target, OsdSet set, Stream<OsdSet> all, ToLongFunction<OsdSet> bytes) {
+      NodeRegistration target,
+      ReplicaSet set,
+      Stream<ReplicaSet> all,
+      ToLongFunction<ReplicaSet> bytes) {
     long pendingBytes =
         all.filter(s -> s.number() != set.number() && isBackfillTarget(s, target.node()))
             .mapToLong(bytes)
@@ -203,7 +206,7 @@ final class ReplicaSetPlacement {
         > bytes.applyAsLong(set);
   }
 
-  private static boolean isBackfillTarget(OsdSet set, NodeId target) {
+  private static boolean isBackfillTarget(ReplicaSet set, NodeId target) {
     List<NodeId> members = set.keepers().members();
     // A promoted witness is a member before it has the blocks.
     boolean mayBePromoted =
@@ -218,7 +221,10 @@ final class ReplicaSetPlacement {
    * usage per set.
    */
   private static boolean mayFit(
-      ServiceRecord target, OsdSet set, List<ServiceRecord> online, Map<NodeId, Integer> load) {
+      NodeRegistration target,
+      ReplicaSet set,
+      List<NodeRegistration> online,
+      Map<NodeId, Integer> load) {
     long bytes =
         records(online, set.keepers().members()).stream()
             .filter(s -> !set.witnesses().contains(s.node()))
@@ -232,12 +238,12 @@ final class ReplicaSetPlacement {
         && target.freeBytes() - target.capacityBytes() / MIN_FREE_DIVISOR > bytes;
   }
 
-  static Set<NodeId> nodes(List<ServiceRecord> services) {
-    return services.stream().map(ServiceRecord::node).collect(Collectors.toSet());
+  static Set<NodeId> nodes(List<NodeRegistration> services) {
+    return services.stream().map(NodeRegistration::node).collect(Collectors.toSet());
   }
 
   /** Whether a membership change is in progress and not blocked by an offline or full OSD. */
-  private static boolean isBackfilling(OsdSet set, Set<NodeId> present, Set<NodeId> full) {
+  private static boolean isBackfilling(ReplicaSet set, Set<NodeId> present, Set<NodeId> full) {
     PartitionRecord group = set.keepers();
     return !group.isSettled()
         && group.spare(present::contains) >= 0
@@ -247,17 +253,17 @@ final class ReplicaSetPlacement {
   }
 
   /** Replaces a lost member; empty if there is no candidate. */
-  private static Optional<OsdSet> withReplacement(
+  private static Optional<ReplicaSet> withReplacement(
       SiteRule sites,
-      OsdSet set,
+      ReplicaSet set,
       NodeId lost,
-      List<ServiceRecord> online,
-      List<ServiceRecord> targets,
+      List<NodeRegistration> online,
+      List<NodeRegistration> targets,
       Predicate<NodeId> needsReplacement,
       Map<NodeId, Integer> load) {
     List<NodeId> wanted = new ArrayList<>(set.replicas());
     wanted.remove(lost);
-    List<ServiceRecord> left =
+    List<NodeRegistration> left =
         targets.stream()
             .filter(s -> !set.storesBlocks(s.node()) && !needsReplacement.test(s.node()))
             .toList();
@@ -276,13 +282,13 @@ final class ReplicaSetPlacement {
     return Optional.of(set.wanting(wanted, set.witness()));
   }
 
-  private static Map<NodeId, Integer> load(List<OsdSet> known) {
+  private static Map<NodeId, Integer> load(List<ReplicaSet> known) {
     Map<NodeId, Integer> load = new HashMap<>();
     known.forEach(s -> s.replicas().forEach(n -> load.merge(n, 1, Integer::sum)));
     return load;
   }
 
-  static List<ServiceRecord> records(List<ServiceRecord> all, List<NodeId> nodes) {
+  static List<NodeRegistration> records(List<NodeRegistration> all, List<NodeId> nodes) {
     return all.stream().filter(s -> nodes.contains(s.node())).toList();
   }
 
@@ -291,14 +297,14 @@ final class ReplicaSetPlacement {
    * lowest load. A witness is promoted only if no other OSD is placed as well, because the set then
    * needs a new one.
    */
-  private static ServiceRecord best(
-      List<ServiceRecord> candidates,
-      List<ServiceRecord> others,
-      List<ServiceRecord> witnesses,
+  private static NodeRegistration best(
+      List<NodeRegistration> candidates,
+      List<NodeRegistration> others,
+      List<NodeRegistration> witnesses,
       Map<NodeId, Integer> load) {
     return candidates.stream()
         .min(
-            Comparator.comparing((ServiceRecord s) -> !s.hasRoom())
+            Comparator.comparing((NodeRegistration s) -> !s.hasRoom())
                 .thenComparing(s -> others.stream().filter(o -> onOneHost(o, s)).count())
                 .thenComparing(s -> others.stream().filter(o -> inOneZone(o, s)).count())
                 .thenComparing(s -> witnesses.contains(s))
@@ -309,24 +315,24 @@ final class ReplicaSetPlacement {
   }
 
   private static List<NodeId> choose(
-      SiteRule sites, List<ServiceRecord> online, int members, Map<NodeId, Integer> load) {
-    List<ServiceRecord> left = new ArrayList<>(online);
-    List<ServiceRecord> chosen = new ArrayList<>();
+      SiteRule sites, List<NodeRegistration> online, int members, Map<NodeId, Integer> load) {
+    List<NodeRegistration> left = new ArrayList<>(online);
+    List<NodeRegistration> chosen = new ArrayList<>();
     while (chosen.size() < members) {
-      ServiceRecord next =
+      NodeRegistration next =
           best(sites.preferred(left, List.copyOf(nodes(chosen)), members), chosen, List.of(), load);
       left.remove(next);
       chosen.add(next);
     }
-    return chosen.stream().map(ServiceRecord::node).toList();
+    return chosen.stream().map(NodeRegistration::node).toList();
   }
 
-  private static boolean onOneHost(ServiceRecord a, ServiceRecord b) {
+  private static boolean onOneHost(NodeRegistration a, NodeRegistration b) {
     return a.host().equals(b.host());
   }
 
   /** Whether two OSDs share a zone. Without configured zones, each host is a zone. */
-  private static boolean inOneZone(ServiceRecord a, ServiceRecord b) {
+  private static boolean inOneZone(NodeRegistration a, NodeRegistration b) {
     boolean bothHaveZones = !a.zone().isEmpty() && !b.zone().isEmpty();
     return bothHaveZones ? a.zone().equals(b.zone()) : onOneHost(a, b);
   }
@@ -335,7 +341,7 @@ final class ReplicaSetPlacement {
    * The marginal cost of an OSD's last set, which is equal on all OSDs if load is proportional to
    * capacity.
    */
-  private static double cost(ServiceRecord s, int sets) {
+  private static double cost(NodeRegistration s, int sets) {
     return (2 * sets - 1) / (double) Math.max(1, s.capacityBytes());
   }
 
@@ -348,11 +354,11 @@ final class ReplicaSetPlacement {
    * @param zones pairs in one zone
    */
   record FailureDomainOverlap(long hosts, long zones) implements Comparable<FailureDomainOverlap> {
-    static FailureDomainOverlap of(List<ServiceRecord> members, ServiceRecord added) {
+    static FailureDomainOverlap of(List<NodeRegistration> members, NodeRegistration added) {
       return of(Stream.concat(members.stream(), Stream.of(added)).toList());
     }
 
-    static FailureDomainOverlap of(List<ServiceRecord> members) {
+    static FailureDomainOverlap of(List<NodeRegistration> members) {
       long hosts = 0;
       long zones = 0;
       for (int i = 0; i < members.size(); i++) {
@@ -378,7 +384,7 @@ final class ReplicaSetPlacement {
    * @param gain the improvement in balance between the two OSDs
    */
   private record Move(
-      OsdSet set,
+      ReplicaSet set,
       NodeId from,
       NodeId to,
       int siteGain,
@@ -390,7 +396,7 @@ final class ReplicaSetPlacement {
    *
    * @param online the online OSDs
    */
-  static boolean isStable(List<OsdSet> known, List<ServiceRecord> online) {
+  static boolean isStable(List<ReplicaSet> known, List<NodeRegistration> online) {
     Set<NodeId> present = nodes(online);
     Set<NodeId> full = full(online);
     return known.stream().noneMatch(s -> isBackfilling(s, present, full));
@@ -407,31 +413,31 @@ final class ReplicaSetPlacement {
    * @param balances whether replicas also move for reasons other than draining
    * @param bytes the size of a set, or 0 if unknown
    */
-  static Optional<OsdSet> move(
+  static Optional<ReplicaSet> move(
       SetPlacementRules rules,
-      List<OsdSet> known,
-      List<ServiceRecord> online,
+      List<ReplicaSet> known,
+      List<NodeRegistration> online,
       Predicate<NodeId> drains,
       boolean balances,
-      ToLongFunction<OsdSet> bytes) {
+      ToLongFunction<ReplicaSet> bytes) {
     if (!isStable(known, online)) {
       return Optional.empty();
     }
     Map<NodeId, Integer> load = load(known);
-    List<ServiceRecord> targets =
+    List<NodeRegistration> targets =
         online.stream().filter(s -> !drains.test(s.node()) && s.hasRoom()).toList();
     Optional<Move> best = Optional.empty();
-    for (OsdSet set : known) {
+    for (ReplicaSet set : known) {
       List<NodeId> members = set.keepers().members();
-      List<ServiceRecord> present = records(online, members);
+      List<NodeRegistration> present = records(online, members);
       if (!set.keepers().isSettled() || present.size() < members.size()) {
         continue; // do not move a degraded or changing set
       }
-      List<ServiceRecord> withSpace =
+      List<NodeRegistration> withSpace =
           rules.allowed(set, targets).stream()
               .filter(t -> fits(t, set, known.stream(), bytes))
               .toList();
-      for (ServiceRecord from : records(present, set.replicas())) {
+      for (NodeRegistration from : records(present, set.replicas())) {
         boolean leaves = drains.test(from.node()) || rules.evicts(set, from.node());
         if (leaves || (balances && rules.mayRebalance(set))) {
           best =
@@ -461,20 +467,20 @@ final class ReplicaSetPlacement {
 
   private static Optional<Move> bestMove(
       SiteRule sites,
-      OsdSet set,
-      List<ServiceRecord> voters,
-      ServiceRecord from,
-      List<ServiceRecord> targets,
+      ReplicaSet set,
+      List<NodeRegistration> voters,
+      NodeRegistration from,
+      List<NodeRegistration> targets,
       Map<NodeId, Integer> load,
       boolean leaves) {
-    List<ServiceRecord> members = records(voters, set.replicas());
-    List<ServiceRecord> others = members.stream().filter(m -> !m.equals(from)).toList();
-    List<ServiceRecord> candidates = targets.stream().filter(t -> !members.contains(t)).toList();
+    List<NodeRegistration> members = records(voters, set.replicas());
+    List<NodeRegistration> others = members.stream().filter(m -> !m.equals(from)).toList();
+    List<NodeRegistration> candidates = targets.stream().filter(t -> !members.contains(t)).toList();
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
     List<NodeId> staying = List.copyOf(nodes(others));
-    ServiceRecord to =
+    NodeRegistration to =
         best(
             sites.preferred(candidates, staying, members.size()),
             others,

@@ -2,14 +2,14 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
@@ -66,7 +66,7 @@ final class ReplicaSetPlanner {
    * not 0.
    */
   Result<ClusterCatalogState> withSetsOf(
-      ClusterCatalogState state, VolumeRecord volume, int rootRedundancy, Instant now) {
+      ClusterCatalogState state, RegisteredVolume volume, int rootRedundancy, Instant now) {
     VolumePolicyNames names = state.policies().volume(volume.id());
     int byDefault = names.defaultRedundancy(volume.policy().replicas());
     int width = volume.policy().striping().width();
@@ -82,12 +82,12 @@ final class ReplicaSetPlanner {
    * Plans the additional replica sets for a placement policy, a {@link Redundancy#number} and a
    * stripe width.
    */
-  Result<List<OsdSet>> planSets(
+  Result<List<ReplicaSet>> planSets(
       ClusterCatalogState state, String policy, int replicas, int width, Instant now) {
     if (replicas == 1) {
       return policy.isEmpty()
           ? Result.ok(List.of())
-          : this.<List<OsdSet>>shortage(
+          : this.<List<ReplicaSet>>shortage(
                   state,
                   policy,
                   new Redundancy(1),
@@ -108,9 +108,9 @@ final class ReplicaSetPlanner {
           Errno.EAGAIN,
           "erasure codes need a newer version of Troupe than some of the registered nodes run");
     }
-    List<ServiceRecord> online = liveness.eligibleOsds(state, now);
+    List<NodeRegistration> online = liveness.eligibleOsds(state, now);
     SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
-    return this.<List<OsdSet>>shortage(
+    return this.<List<ReplicaSet>>shortage(
             state, policy, redundancy, width, requirement(redundancy), now)
         .orElseGet(
             () ->
@@ -139,8 +139,9 @@ final class ReplicaSetPlanner {
       int width,
       String requirement,
       Instant now) {
-    List<ServiceRecord> eligible = allowed(state, policy, liveness.eligibleOsds(state, now), now);
-    List<ServiceRecord> osds = state.services().stream().filter(s -> s.has(Role.OSD)).toList();
+    List<NodeRegistration> eligible =
+        allowed(state, policy, liveness.eligibleOsds(state, now), now);
+    List<NodeRegistration> osds = state.services().stream().filter(s -> s.has(Role.OSD)).toList();
     SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
     if (!sites.sites().isEmpty()) {
       String name = SiteList.policyInPlacement(policy);
@@ -180,7 +181,7 @@ final class ReplicaSetPlanner {
     if (state.policies().sets().isEmpty()) {
       return SetPlacementRules.DEFAULT;
     }
-    DirectoryView osds = osdView(state, now);
+    ClusterView osds = osdView(state, now);
     ClusterPolicies policies = state.policies();
     return new SetPlacementRules(
         policies,
@@ -191,8 +192,8 @@ final class ReplicaSetPlanner {
   }
 
   /** Returns the OSDs among these that a placement policy allows. */
-  List<ServiceRecord> allowed(
-      ClusterCatalogState state, String policy, List<ServiceRecord> osds, Instant now) {
+  List<NodeRegistration> allowed(
+      ClusterCatalogState state, String policy, List<NodeRegistration> osds, Instant now) {
     if (policy.isEmpty()) {
       return osds;
     }
@@ -204,8 +205,8 @@ final class ReplicaSetPlanner {
    * The current services. Unlike {@link DirServiceStateMachine#view}, it may be called for a state
    * that is not stored yet.
    */
-  private DirectoryView osdView(ClusterCatalogState state, Instant now) {
-    return new DirectoryView(
+  private ClusterView osdView(ClusterCatalogState state, Instant now) {
+    return new ClusterView(
         ViewVersion.NONE,
         state.services().stream().map(s -> liveness.status(s, now)).toList(),
         List.of());

@@ -1,9 +1,9 @@
 package io.troupe.sharding.directory;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,13 +35,13 @@ final class ServiceLiveness {
    *
    * @param since since when this DIR has seen the service continuously online
    */
-  private record LastHeartbeat(ServiceRecord record, Instant at, Instant since) {}
+  private record LastHeartbeat(NodeRegistration record, Instant at, Instant since) {}
 
   private final DirServiceSettings limits;
   private final Instant started;
 
   /** The previous master's view. If empty, services without a heartbeat are offline. */
-  private final Optional<DirectoryView> inheritedView;
+  private final Optional<ClusterView> inheritedView;
 
   /** The last heartbeat of each service; not durable. */
   private final Map<NodeId, LastHeartbeat> heartbeats = new HashMap<>();
@@ -49,14 +49,13 @@ final class ServiceLiveness {
   /** Recent samples of how far each service's clock is ahead of the local one. */
   private final Map<NodeId, Deque<Long>> aheadMillis = new HashMap<>();
 
-  ServiceLiveness(
-      DirServiceSettings limits, Instant started, Optional<DirectoryView> inheritedView) {
+  ServiceLiveness(DirServiceSettings limits, Instant started, Optional<ClusterView> inheritedView) {
     this.limits = limits;
     this.started = started;
     this.inheritedView = inheritedView;
   }
 
-  void recordHeartbeat(ServiceRecord service, Instant now) {
+  void recordHeartbeat(NodeRegistration service, Instant now) {
     LastHeartbeat last = heartbeats.get(service.node());
     Instant since =
         last != null && silentMillis(last.at(), now) <= limits.offlineAfter().toMillis()
@@ -94,7 +93,7 @@ final class ServiceLiveness {
     }
   }
 
-  ServiceStatus status(ServiceRecord stored, Instant now) {
+  RegisteredNode status(NodeRegistration stored, Instant now) {
     LastHeartbeat h = heartbeats.get(stored.node());
     if (h == null) {
       return inheritedStatus(stored, now);
@@ -105,7 +104,7 @@ final class ServiceLiveness {
             .mapToLong(a -> a)
             .max()
             .orElse(0);
-    return new ServiceStatus(
+    return new RegisteredNode(
         h.record(),
         silent <= limits.offlineAfter().toMillis(),
         silent,
@@ -116,16 +115,16 @@ final class ServiceLiveness {
    * The status of a service without a heartbeat yet. One that the inherited view lacks registered
    * later, and counts as online.
    */
-  private ServiceStatus inheritedStatus(ServiceRecord stored, Instant now) {
-    ServiceStatus offline = new ServiceStatus(stored, false, Long.MAX_VALUE);
+  private RegisteredNode inheritedStatus(NodeRegistration stored, Instant now) {
+    RegisteredNode offline = new RegisteredNode(stored, false, Long.MAX_VALUE);
     long since = silentMillis(started, now);
     if (inheritedView.isEmpty() || since > limits.offlineAfter().toMillis()) {
       return offline;
     }
-    ServiceStatus inherited =
-        inheritedView.get().service(stored.node()).orElse(new ServiceStatus(stored, true, 0));
+    RegisteredNode inherited =
+        inheritedView.get().service(stored.node()).orElse(new RegisteredNode(stored, true, 0));
     return inherited.online()
-        ? new ServiceStatus(inherited.record(), true, inherited.silentMillis() + since)
+        ? new RegisteredNode(inherited.record(), true, inherited.silentMillis() + since)
         : offline;
   }
 
@@ -142,13 +141,13 @@ final class ServiceLiveness {
     return Math.max(0, Duration.between(since, now).toMillis());
   }
 
-  boolean isOnlineFor(ServiceRecord online, Duration minDuration, Instant now) {
+  boolean isOnlineFor(NodeRegistration online, Duration minDuration, Instant now) {
     return !now.isBefore(
         Objects.requireNonNull(heartbeats.get(online.node())).since().plus(minDuration));
   }
 
   boolean needsReplacement(ClusterCatalogState state, NodeId node, Instant now) {
-    Optional<ServiceRecord> known =
+    Optional<NodeRegistration> known =
         state.services().stream().filter(s -> s.node().equals(node)).findFirst();
     return known.isEmpty() || !known.get().has(Role.OSD) || needsReplacement(known.get(), now);
   }
@@ -156,7 +155,7 @@ final class ServiceLiveness {
   /**
    * Whether the service is decommissioned, or an OSD that has been silent for the replacement time.
    */
-  boolean needsReplacement(ServiceRecord service, Instant now) {
+  boolean needsReplacement(NodeRegistration service, Instant now) {
     return service.isGivenUp()
         || (service.has(Role.OSD)
             && silence(service.node(), now).compareTo(limits.replaceAfter()) > 0);
@@ -176,14 +175,14 @@ final class ServiceLiveness {
   }
 
   /** The online OSDs, with the free space from their last heartbeats. */
-  List<ServiceRecord> onlineOsds(ClusterCatalogState state, Instant now) {
+  List<NodeRegistration> onlineOsds(ClusterCatalogState state, Instant now) {
     return confirmedOnline(state, Role.OSD, now).stream()
         .map(n -> Objects.requireNonNull(heartbeats.get(n)).record())
         .toList();
   }
 
   /** The OSDs that are online, not draining and without a storage fault. */
-  List<ServiceRecord> eligibleOsds(ClusterCatalogState state, Instant now) {
+  List<NodeRegistration> eligibleOsds(ClusterCatalogState state, Instant now) {
     return onlineOsds(state, now).stream()
         .filter(s -> !state.draining().contains(s.node()) && s.storageFault().isEmpty())
         .toList();

@@ -3,8 +3,8 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
@@ -38,7 +38,7 @@ final class ServiceRegistrar {
    * nothing: the node needs the view in the reply, but cannot serve yet.
    */
   Result<Optional<ClusterCatalogState>> heartbeat(
-      ClusterCatalogState state, ServiceRecord service, Instant now) {
+      ClusterCatalogState state, NodeRegistration service, Instant now) {
     if (service.protocol() < state.protocol()) {
       return Result.failed(
           Errno.EINVAL,
@@ -69,12 +69,12 @@ final class ServiceRegistrar {
   }
 
   /**
-   * Like {@link #heartbeat(ClusterCatalogState, ServiceRecord, Instant)}, and also records the
+   * Like {@link #heartbeat(ClusterCatalogState, NodeRegistration, Instant)}, and also records the
    * node's labels and plug-ins.
    */
   Result<Optional<ClusterCatalogState>> heartbeat(
       ClusterCatalogState state,
-      ServiceRecord service,
+      NodeRegistration service,
       Optional<NodePolicies> report,
       Instant now) {
     return heartbeat(state, service, now)
@@ -101,7 +101,7 @@ final class ServiceRegistrar {
    * Whether a heartbeat comes from an OSD whose object stream is not listening yet. Until then, an
    * OSD of 0.2 omits its role, and a record without roles would mark it as decommissioned.
    */
-  private static boolean isStartingOsd(ClusterCatalogState state, ServiceRecord beat) {
+  private static boolean isStartingOsd(ClusterCatalogState state, NodeRegistration beat) {
     return beat.stream().isEmpty()
         && (beat.has(Role.OSD) || beat.roles().isEmpty() || omitsOsdRoleAtStart(state, beat));
   }
@@ -110,7 +110,7 @@ final class ServiceRegistrar {
    * Whether a 0.2 node with several roles is restarting its OSD. A node opens its request port
    * after the object stream, so one that has given up role osd is registered a moment later.
    */
-  private static boolean omitsOsdRoleAtStart(ClusterCatalogState state, ServiceRecord beat) {
+  private static boolean omitsOsdRoleAtStart(ClusterCatalogState state, NodeRegistration beat) {
     return !ClusterFeature.RESILIENCE.isEnabled(beat.protocol())
         && beat.requestPort() == 0
         && state.services().stream()
@@ -121,13 +121,13 @@ final class ServiceRegistrar {
    * Whether a gateway-only node, as a legacy mount is, has been silent for the OSD replacement
    * time. Such a node stores nothing and does not deregister. If it returns, it must be upgraded.
    */
-  private boolean isAbandonedGateway(ServiceRecord s, Instant now) {
+  private boolean isAbandonedGateway(NodeRegistration s, Instant now) {
     return s.roles().equals(List.of(Role.GATEWAY))
         && liveness.silence(s.node(), now).compareTo(limits.replaceAfter()) > 0;
   }
 
   /** Compares two records, ignoring their load. */
-  static boolean sameService(ServiceRecord a, ServiceRecord b) {
+  static boolean sameService(NodeRegistration a, NodeRegistration b) {
     return a.node().equals(b.node())
         && a.roles().equals(b.roles())
         && a.address().equals(b.address())
@@ -144,7 +144,7 @@ final class ServiceRegistrar {
   }
 
   /** Whether the service has the only copy of some data; assumed if unknown. */
-  private static boolean hasSoleCopies(ServiceRecord s) {
+  private static boolean hasSoleCopies(NodeRegistration s) {
     return s.onlyHere().orElse(1L) > 0;
   }
 
@@ -158,7 +158,7 @@ final class ServiceRegistrar {
   /** Declares an offline node permanently lost, so that nothing waits for its data. */
   Result<Optional<ClusterCatalogState>> decommission(
       ClusterCatalogState state, NodeId node, Instant now) {
-    Optional<ServiceRecord> found =
+    Optional<NodeRegistration> found =
         state.services().stream().filter(s -> s.node().equals(node)).findFirst();
     if (found.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no node " + node);
@@ -179,24 +179,24 @@ final class ServiceRegistrar {
    * stay. A service that is dropped by mistake registers again.
    */
   Optional<ClusterCatalogState> dropSilentServices(ClusterCatalogState state, Instant now) {
-    List<ServiceRecord> retained =
+    List<NodeRegistration> retained =
         state.services().stream().filter(s -> mustRetain(state, s) || !isExpired(s, now)).toList();
     if (retained.size() == state.services().size()) {
       return Optional.empty();
     }
-    liveness.retainOnly(retained.stream().map(ServiceRecord::node).toList());
+    liveness.retainOnly(retained.stream().map(NodeRegistration::node).toList());
     reports.keySet().removeIf(node -> !liveness.hasHeartbeat(node));
     return Optional.of(state.withServices(retained));
   }
 
-  private static boolean mustRetain(ClusterCatalogState state, ServiceRecord s) {
+  private static boolean mustRetain(ClusterCatalogState state, NodeRegistration s) {
     return s.has(Role.OSD)
         || s.isGivenUp() // nodes with pending deletions for it still look it up
         || state.dirGroup().filter(dir -> dir.keepers().contains(s.node())).isPresent()
         || state.volumes().stream().anyMatch(v -> v.members().contains(s.node()));
   }
 
-  private boolean isExpired(ServiceRecord s, Instant now) {
+  private boolean isExpired(NodeRegistration s, Instant now) {
     return liveness.silence(s.node(), now).compareTo(limits.forgetAfter()) > 0;
   }
 }

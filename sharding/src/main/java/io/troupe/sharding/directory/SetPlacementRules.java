@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.PlacementWeights;
 import java.util.List;
@@ -16,13 +16,13 @@ import java.util.function.Predicate;
  * @param weights the answer of each set's policy; empty if every OSD is allowed
  */
 record SetPlacementRules(
-    ClusterPolicies policies, Function<OsdSet, Optional<PlacementWeights>> weights) {
+    ClusterPolicies policies, Function<ReplicaSet, Optional<PlacementWeights>> weights) {
   /** The rules of a cluster in which all sets have the default policy. */
   static final SetPlacementRules DEFAULT =
       new SetPlacementRules(ClusterPolicies.NONE, set -> Optional.empty());
 
   /** Returns the OSDs that may become replicas of a set. */
-  List<ServiceRecord> allowed(OsdSet set, List<ServiceRecord> osds) {
+  List<NodeRegistration> allowed(ReplicaSet set, List<NodeRegistration> osds) {
     return weights
         .apply(set)
         .map(w -> osds.stream().filter(s -> w.allows(s.node())).toList())
@@ -30,21 +30,21 @@ record SetPlacementRules(
   }
 
   /** Whether a replica has to leave its OSD. */
-  boolean evicts(OsdSet set, NodeId osd) {
+  boolean evicts(ReplicaSet set, NodeId osd) {
     return weights.apply(set).filter(w -> w.evicts(osd)).isPresent();
   }
 
   /** False while the default policy stands in for the set's own, which would undo the moves. */
-  boolean mayRebalance(OsdSet set) {
+  boolean mayRebalance(ReplicaSet set) {
     return weights.apply(set).filter(w -> w.origin() == PlacementWeights.Origin.FALLBACK).isEmpty();
   }
 
-  SiteRule sites(OsdSet set) {
+  SiteRule sites(ReplicaSet set) {
     return SiteRule.ofSet(policies, set);
   }
 
   /** Selects the sets of one policy. */
-  Predicate<OsdSet> hasPlacement(String placement) {
+  Predicate<ReplicaSet> hasPlacement(String placement) {
     return set -> policies.placementOfSet(set.number()).equals(placement);
   }
 }

@@ -1,9 +1,9 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -25,12 +25,12 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
     return new SiteRule(SiteList.inPlacement(placement), policies);
   }
 
-  static SiteRule ofSet(ClusterPolicies policies, OsdSet set) {
+  static SiteRule ofSet(ClusterPolicies policies, ReplicaSet set) {
     return ofPlacement(policies, policies.placementOfSet(set.number()));
   }
 
   /** Returns the nodes that are in any of the sites. */
-  List<ServiceRecord> allowed(List<ServiceRecord> nodes) {
+  List<NodeRegistration> allowed(List<NodeRegistration> nodes) {
     return sites.isEmpty()
         ? nodes
         : nodes.stream().filter(s -> sites.allows(policies.siteOf(s.node()))).toList();
@@ -42,7 +42,8 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
    *
    * @param size the final number of members
    */
-  List<ServiceRecord> preferred(List<ServiceRecord> candidates, List<NodeId> others, int size) {
+  List<NodeRegistration> preferred(
+      List<NodeRegistration> candidates, List<NodeId> others, int size) {
     return vacancies(others, size).stream()
         .map(site -> inSite(candidates, site))
         .filter(found -> !found.isEmpty())
@@ -65,7 +66,7 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
    * probably failed, and its data would have to cross that link again in full. A decommissioned
    * node has no site.
    */
-  boolean isCutOff(NodeId member, List<ServiceRecord> online) {
+  boolean isCutOff(NodeId member, List<NodeRegistration> online) {
     return !sites.isEmpty()
         && sites.allows(policies.siteOf(member))
         && inSite(online, policies.siteOf(member)).isEmpty();
@@ -81,8 +82,8 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
       List<String> slots,
       String what,
       Role role,
-      List<ServiceRecord> registered,
-      List<ServiceRecord> online) {
+      List<NodeRegistration> registered,
+      List<NodeRegistration> online) {
     return slots.stream()
         .filter(site -> inSite(online, site).size() < Collections.frequency(slots, site))
         .findFirst()
@@ -115,11 +116,11 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
   }
 
   /** Whether each site has its share of that many members among the nodes. */
-  boolean fits(List<ServiceRecord> nodes, int size) {
-    return vacancies(nodes.stream().map(ServiceRecord::node).toList(), size).isEmpty();
+  boolean fits(List<NodeRegistration> nodes, int size) {
+    return vacancies(nodes.stream().map(NodeRegistration::node).toList(), size).isEmpty();
   }
 
-  List<ServiceRecord> inSite(List<ServiceRecord> nodes, String site) {
+  List<NodeRegistration> inSite(List<NodeRegistration> nodes, String site) {
     return nodes.stream().filter(s -> policies.siteOf(s.node()).equals(site)).toList();
   }
 

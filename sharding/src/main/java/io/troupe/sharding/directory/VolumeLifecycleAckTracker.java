@@ -1,5 +1,6 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -19,7 +20,7 @@ final class VolumeLifecycleAckTracker {
   private final Map<VolumeId, Done> volumes = new HashMap<>();
 
   /** The partitions that have not acknowledged the volume's current state. */
-  List<PartitionId> missing(VolumeRecord volume) {
+  List<PartitionId> missing(RegisteredVolume volume) {
     Done done = volumes.get(volume.id());
     return done == null || done.state() != volume.state()
         ? volume.partitionIds()
@@ -27,7 +28,7 @@ final class VolumeLifecycleAckTracker {
   }
 
   /** Records an acknowledgement, and returns true if it was the last. */
-  boolean add(VolumeRecord volume, PartitionId partition) {
+  boolean add(RegisteredVolume volume, PartitionId partition) {
     Done done =
         volumes.compute(
             volume.id(),

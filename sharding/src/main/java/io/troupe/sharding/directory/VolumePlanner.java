@@ -1,6 +1,7 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumeRecord;
@@ -32,7 +33,7 @@ final class VolumePlanner {
    * Plans a new volume on the MRCs with the fewest partitions, or returns the error that prevents
    * it.
    */
-  Result<VolumeRecord> planVolume(
+  Result<RegisteredVolume> planVolume(
       SiteList sites,
       ClusterCatalogState state,
       String name,
@@ -63,15 +64,17 @@ final class VolumePlanner {
           "stripe width %d needs as many OSDs, but only %d of %d are online"
               .formatted(width, online, registered));
     }
-    Result<VolumeRecord> planned =
+    Result<RegisteredVolume> planned =
         PartitionPlacement.partitions(
                 new SiteRule(sites, state.policies()),
                 state,
                 metadataReplicas,
                 partitions,
                 liveness.confirmedOnline(state, Role.MRC, now))
-            .map(parts -> new VolumeRecord(id, name, policy, parts, VolumeRecord.State.CREATING));
-    return planned instanceof Result.Ok<VolumeRecord>(VolumeRecord volume)
+            .map(
+                parts ->
+                    new RegisteredVolume(id, name, policy, parts, VolumeRecord.State.CREATING));
+    return planned instanceof Result.Ok<RegisteredVolume>(RegisteredVolume volume)
             && sizeLimit.isFull(state.with(volume))
         ? Result.failed(Errno.ENOSPC, "the cluster registry (DIR) is full; remove unused volumes")
         : planned;
@@ -100,7 +103,7 @@ final class VolumePlanner {
    * volume's state has changed since: a late reply to Initialize says nothing about Destroy.
    */
   static Optional<ClusterCatalogState> completeTransition(
-      ClusterCatalogState state, VolumeRecord requested) {
+      ClusterCatalogState state, RegisteredVolume requested) {
     return state
         .volume(requested.id())
         .filter(v -> v.state() == requested.state())
@@ -116,12 +119,12 @@ final class VolumePlanner {
   /** Changes a volume's policy, and adds the sets that it then needs; empty if nothing changes. */
   Result<Optional<ClusterCatalogState>> changePolicy(
       ClusterCatalogState state, DirServiceCommand.ChangePolicy change, Instant now) {
-    Optional<VolumeRecord> found =
+    Optional<RegisteredVolume> found =
         state.volume(change.volume()).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
     if (found.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no volume " + change.volume());
     }
-    VolumeRecord volume = found.get();
+    RegisteredVolume volume = found.get();
 
     Result<String> checked = VolumePolicyValidator.check(state, change.kind(), change.policy());
     if (!(checked instanceof Result.Ok<String>(String policy))) {
@@ -146,7 +149,7 @@ final class VolumePlanner {
    */
   Result<Optional<ClusterCatalogState>> changeSites(
       ClusterCatalogState state, DirServiceCommand.ChangeSites change, Instant now) {
-    Optional<VolumeRecord> volume =
+    Optional<RegisteredVolume> volume =
         state.volume(change.volume()).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
     if (volume.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no volume " + change.volume());
@@ -155,14 +158,14 @@ final class VolumePlanner {
     if (VolumePolicyValidator.check(state, sites) instanceof Result.Failed<SiteList> f) {
       return f.as();
     }
-    Result<VolumeRecord> moved =
+    Result<RegisteredVolume> moved =
         PartitionPlacement.moveTo(
             new SiteRule(sites, state.policies()),
             state,
             volume.get(),
             change.metadataReplicas(),
             liveness.confirmedOnline(state, Role.MRC, now));
-    if (moved instanceof Result.Failed<VolumeRecord> f) {
+    if (moved instanceof Result.Failed<RegisteredVolume> f) {
       return f.as();
     }
     VolumeId id = volume.get().id();

@@ -1,8 +1,8 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.errors.Errno;
@@ -75,7 +75,7 @@ final class VolumePolicyValidator {
     List<String> lacking =
         state.services().stream()
             .filter(s -> runs(s, kind) && !state.policies().node(s.node()).has(kind, name))
-            .map(ServiceRecord::address)
+            .map(NodeRegistration::address)
             .sorted()
             .toList();
     return lacking.isEmpty()
@@ -132,7 +132,7 @@ final class VolumePolicyValidator {
   }
 
   /** Whether a node runs policies of this kind. Offline nodes count, because they will return. */
-  private static boolean runs(ServiceRecord node, PolicyKind kind) {
+  private static boolean runs(NodeRegistration node, PolicyKind kind) {
     return node.has(Role.OSD)
         || (kind != PolicyKind.REPLICA_SELECTION && (node.has(Role.DIR) || node.has(Role.MRC)))
         || (kind == PolicyKind.AUTHORIZATION && node.requestPort() != 0);

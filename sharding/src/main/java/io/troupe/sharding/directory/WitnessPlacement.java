@@ -1,9 +1,9 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,23 +32,23 @@ final class WitnessPlacement {
   private final Map<Member, Instant> leaving = new HashMap<>();
 
   /** Gives witnesses to sets that are about to be created. */
-  static List<OsdSet> forNew(
+  static List<ReplicaSet> forNew(
       SiteRule sites,
       ClusterCatalogState state,
-      List<OsdSet> created,
-      List<ServiceRecord> eligible) {
+      List<ReplicaSet> created,
+      List<NodeRegistration> eligible) {
     if (!ClusterFeature.RESILIENCE.isEnabled(state.protocol())) {
       return created;
     }
     Map<NodeId, Integer> load = load(state.sets());
-    List<OsdSet> result = new ArrayList<>();
-    for (OsdSet set : created) {
+    List<ReplicaSet> result = new ArrayList<>();
+    for (ReplicaSet set : created) {
       Optional<NodeId> witness =
           set.needsWitness()
-              ? best(sites, set, state.services(), eligible, load).map(ServiceRecord::node)
+              ? best(sites, set, state.services(), eligible, load).map(NodeRegistration::node)
               : Optional.empty();
       witness.ifPresent(n -> load.merge(n, 1, Integer::sum));
-      OsdSet planned = set.wanting(set.replicas(), witness);
+      ReplicaSet planned = set.wanting(set.replicas(), witness);
       result.add(planned.keptBy(PartitionRecord.first(planned.keepers().wanted())));
     }
     return result;
@@ -61,22 +61,22 @@ final class WitnessPlacement {
    * @param eligible the OSDs that are online and not draining
    * @param needsReplacement whether an OSD is to be replaced
    */
-  List<OsdSet> changes(
+  List<ReplicaSet> changes(
       ClusterCatalogState state,
-      List<ServiceRecord> eligible,
+      List<NodeRegistration> eligible,
       Predicate<NodeId> needsReplacement,
       Instant now) {
     if (!ClusterFeature.RESILIENCE.isEnabled(state.protocol())) {
       return List.of();
     }
-    List<OsdSet> sets = state.sets().stream().filter(OsdSet::needsWitness).toList();
+    List<ReplicaSet> sets = state.sets().stream().filter(ReplicaSet::needsWitness).toList();
     trackLeaving(sets, ReplicaSetPlacement.nodes(eligible), now);
     Map<NodeId, Integer> load = load(sets);
-    List<OsdSet> changed = new ArrayList<>();
-    for (OsdSet set : sets) {
+    List<ReplicaSet> changed = new ArrayList<>();
+    for (ReplicaSet set : sets) {
       SiteRule sites = SiteRule.ofSet(state.policies(), set);
-      Optional<ServiceRecord> best = best(sites, set, state.services(), eligible, load);
-      Optional<NodeId> next = best.map(ServiceRecord::node);
+      Optional<NodeRegistration> best = best(sites, set, state.services(), eligible, load);
+      Optional<NodeId> next = best.map(NodeRegistration::node);
       boolean isVacant =
           set.witness()
               .filter(n -> !needsReplacement.test(n) && !state.draining().contains(n))
@@ -94,10 +94,10 @@ final class WitnessPlacement {
     return changed;
   }
 
-  private void trackLeaving(List<OsdSet> sets, Set<NodeId> online, Instant now) {
+  private void trackLeaving(List<ReplicaSet> sets, Set<NodeId> online, Instant now) {
     leaving.replaceAll((member, seen) -> online.contains(member.node()) ? seen : now);
     leaving.values().removeIf(seen -> now.isAfter(seen.plus(REJOIN_DELAY)));
-    for (OsdSet set : sets) {
+    for (ReplicaSet set : sets) {
       set.keepers().members().stream()
           .filter(n -> !set.keepers().wanted().contains(n))
           .forEach(n -> leaving.put(new Member(set.number(), n), now));
@@ -109,7 +109,7 @@ final class WitnessPlacement {
    * its set is healthy.
    */
   private static boolean isBetter(
-      SiteRule sites, ServiceRecord candidate, OsdSet set, List<ServiceRecord> eligible) {
+      SiteRule sites, NodeRegistration candidate, ReplicaSet set, List<NodeRegistration> eligible) {
     return set.keepers().isSettled()
         && ReplicaSetPlacement.nodes(eligible).containsAll(set.keepers().members())
         && ReplicaSetPlacement.records(eligible, set.witnesses()).stream()
@@ -117,11 +117,11 @@ final class WitnessPlacement {
   }
 
   /** A witness stores small files in its index, so it stays in the volume's sites too. */
-  private static Optional<ServiceRecord> best(
+  private static Optional<NodeRegistration> best(
       SiteRule sites,
-      OsdSet set,
-      List<ServiceRecord> registered,
-      List<ServiceRecord> eligible,
+      ReplicaSet set,
+      List<NodeRegistration> registered,
+      List<NodeRegistration> eligible,
       Map<NodeId, Integer> load) {
     return sites.allowed(eligible).stream()
         .filter(s -> !set.storesBlocks(s.node()))
@@ -131,15 +131,15 @@ final class WitnessPlacement {
                 .thenComparing(s -> s.node().toString()));
   }
 
-  private static Comparator<ServiceRecord> preference(
-      SiteRule sites, OsdSet set, List<ServiceRecord> osds) {
-    List<ServiceRecord> replicas = ReplicaSetPlacement.records(osds, set.replicas());
+  private static Comparator<NodeRegistration> preference(
+      SiteRule sites, ReplicaSet set, List<NodeRegistration> osds) {
+    List<NodeRegistration> replicas = ReplicaSetPlacement.records(osds, set.replicas());
     return Comparator.comparing(ReplicaSetPlacement::isFull)
         .thenComparingInt(s -> sites.misplaced(set.replicas(), s.node()))
         .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(replicas, s));
   }
 
-  private static Map<NodeId, Integer> load(List<OsdSet> sets) {
+  private static Map<NodeId, Integer> load(List<ReplicaSet> sets) {
     Map<NodeId, Integer> load = new HashMap<>();
     sets.forEach(s -> s.witness().ifPresent(n -> load.merge(n, 1, Integer::sum)));
     return load;

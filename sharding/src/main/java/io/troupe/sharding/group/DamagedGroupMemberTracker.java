@@ -1,6 +1,6 @@
 package io.troupe.sharding.group;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.KeyRange;
@@ -118,7 +118,7 @@ public final class DamagedGroupMemberTracker implements Extension {
   /** A loss in an unknown index has no index name, and counts as a loss in the logs. */
   private static List<Loss> lossesOfState(Store store) {
     return store.losses("").stream()
-        .filter(l -> l.indexName().startsWith(OsdSet.INDICES) || isMetadata(l.indexName()))
+        .filter(l -> l.indexName().startsWith(ReplicaSet.INDICES) || isMetadata(l.indexName()))
         .toList();
   }
 
@@ -134,10 +134,11 @@ public final class DamagedGroupMemberTracker implements Extension {
     if (group.indexOf('/') <= 0) {
       return false;
     }
-    int set = OsdSet.ofLog(PartitionId.of(group));
+    int set = ReplicaSet.ofLog(PartitionId.of(group));
     return lossesOfState.stream()
         .map(Loss::indexName)
-        .anyMatch(index -> set == 0 ? isMetadata(index) : index.startsWith(OsdSet.indices(set)));
+        .anyMatch(
+            index -> set == 0 ? isMetadata(index) : index.startsWith(ReplicaSet.indices(set)));
   }
 
   private boolean isDamaged(GroupRanges ranges) {

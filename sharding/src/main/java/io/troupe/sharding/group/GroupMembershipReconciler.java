@@ -1,7 +1,7 @@
 package io.troupe.sharding.group;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
@@ -45,7 +45,7 @@ public final class GroupMembershipReconciler {
     Collection<PartitionId> localGroups();
 
     /** All groups of this kind in the catalog. */
-    List<CatalogEntry> catalogGroups(DirectoryView view);
+    List<CatalogEntry> catalogGroups(ClusterView view);
 
     /** The keys that a group owns. */
     GroupRanges ranges(PartitionId id);
@@ -253,8 +253,8 @@ public final class GroupMembershipReconciler {
         });
   }
 
-  private void reconcile(DirectoryView view) {
-    if (view.equals(DirectoryView.EMPTY)) {
+  private void reconcile(ClusterView view) {
+    if (view.equals(ClusterView.EMPTY)) {
       return;
     }
     Set<PartitionId> listed = new HashSet<>();

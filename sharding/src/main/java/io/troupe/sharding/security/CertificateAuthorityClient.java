@@ -1,6 +1,6 @@
 package io.troupe.sharding.security;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.PeerTrustManager;
 import io.troupe.actors.security.TlsContext;
@@ -62,7 +62,7 @@ public final class CertificateAuthorityClient {
   }
 
   /** Renews the key at any online certificate authority; empty if none is known. */
-  public static Optional<TlsCredentials> renew(DirectoryView view, TlsContext tlsContext)
+  public static Optional<TlsCredentials> renew(ClusterView view, TlsContext tlsContext)
       throws IOException {
     List<String> caAddresses =
         view.services().stream()

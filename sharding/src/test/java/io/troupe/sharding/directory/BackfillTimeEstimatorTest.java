@@ -3,8 +3,8 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import java.time.Instant;
 import java.util.List;
@@ -22,7 +22,7 @@ final class BackfillTimeEstimatorTest {
     NodeId node = new NodeId(new UUID(0, 1));
     PartitionStatus p =
         new PartitionStatus(
-            OsdSet.log(1), node, 1, 1, List.of(new MemberStatus(node, false, percent)));
+            ReplicaSet.log(1), node, 1, 1, List.of(new MemberStatus(node, false, percent)));
     times.reported(p, now);
     return times.withEstimates(p, now).members().getFirst().secondsLeft();
   }

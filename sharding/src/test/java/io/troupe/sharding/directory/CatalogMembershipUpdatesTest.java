@@ -3,11 +3,12 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -40,7 +41,7 @@ final class CatalogMembershipUpdatesTest {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     state =
         ClusterCatalogState.EMPTY.with(
-            new VolumeRecord(
+            new RegisteredVolume(
                 ID,
                 "home",
                 policy,
@@ -48,7 +49,8 @@ final class CatalogMembershipUpdatesTest {
                 VolumeRecord.State.ACTIVE));
     for (NodeId node : List.of(A, B, C)) {
       state =
-          state.with(new ServiceRecord(node, List.of(Role.MRC), "h:1", Optional.empty(), 10, 10));
+          state.with(
+              new NodeRegistration(node, List.of(Role.MRC), "h:1", Optional.empty(), 10, 10));
     }
   }
 
@@ -142,7 +144,8 @@ final class CatalogMembershipUpdatesTest {
   void dirMembershipFollowsItsLog() {
     for (NodeId node : List.of(A, B, C)) {
       state =
-          state.with(new ServiceRecord(node, List.of(Role.DIR), "h:1", Optional.empty(), 10, 10));
+          state.with(
+              new NodeRegistration(node, List.of(Role.DIR), "h:1", Optional.empty(), 10, 10));
     }
     assertThat(changeDirMembers(new PartitionChange.Add(B))).isInstanceOf(Result.Failed.class);
     assertThat(CatalogMembershipUpdates.reported(state, ReplicationGroupStatus.NONE)).isEmpty();

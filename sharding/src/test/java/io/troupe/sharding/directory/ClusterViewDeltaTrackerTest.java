@@ -2,13 +2,14 @@ package io.troupe.sharding.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
@@ -30,9 +31,9 @@ final class ClusterViewDeltaTrackerTest {
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0);
 
-  private static ServiceStatus service(long node, boolean online, long freeBytes) {
-    return new ServiceStatus(
-        new ServiceRecord(
+  private static RegisteredNode service(long node, boolean online, long freeBytes) {
+    return new RegisteredNode(
+        new NodeRegistration(
             new NodeId(new UUID(0, node)),
             List.of(Role.MRC),
             "h:" + node,
@@ -43,8 +44,8 @@ final class ClusterViewDeltaTrackerTest {
         0);
   }
 
-  private static VolumeRecord volume(long id, VolumeRecord.State state) {
-    return new VolumeRecord(
+  private static RegisteredVolume volume(long id, VolumeRecord.State state) {
+    return new RegisteredVolume(
         new VolumeId(new UUID(0, id)),
         "v" + id,
         POLICY,
@@ -57,13 +58,12 @@ final class ClusterViewDeltaTrackerTest {
   void deltasReconstructFullView(@ForAll long seed) {
     Random random = new Random(seed);
     ClusterViewDeltaTracker history = new ClusterViewDeltaTracker();
-    Map<Long, ServiceStatus> services = new TreeMap<>();
-    Map<Long, VolumeRecord> volumes = new TreeMap<>();
+    Map<Long, RegisteredNode> services = new TreeMap<>();
+    Map<Long, RegisteredVolume> volumes = new TreeMap<>();
     Optional<PartitionRecord> dirGroup = Optional.empty();
     int protocol = ProtocolVersions.FIRST;
-    List<DirectoryView> readers =
-        new ArrayList<>(List.of(DirectoryView.EMPTY, DirectoryView.EMPTY));
-    List<DirectoryNews> late = new ArrayList<>();
+    List<ClusterView> readers = new ArrayList<>(List.of(ClusterView.EMPTY, ClusterView.EMPTY));
+    List<ClusterViewDelta> late = new ArrayList<>();
     for (int step = 0; step < 60; step++) {
       long id = random.nextInt(6);
       switch (random.nextInt(8)) {
@@ -88,10 +88,10 @@ final class ClusterViewDeltaTrackerTest {
       history.update(
           List.copyOf(services.values()), List.copyOf(volumes.values()), dirGroup, protocol);
       int reader = random.nextInt(readers.size());
-      DirectoryView known = readers.get(reader);
-      DirectoryNews news = history.since(known.version());
+      ClusterView known = readers.get(reader);
+      ClusterViewDelta news = history.since(known.version());
       late.add(news);
-      DirectoryView now = known.with(late.get(random.nextInt(late.size()))).with(news);
+      ClusterView now = known.with(late.get(random.nextInt(late.size()))).with(news);
       readers.set(reader, now);
       assertThat(now.services()).containsExactlyInAnyOrderElementsOf(services.values());
       assertThat(now.volumes()).containsExactlyInAnyOrderElementsOf(volumes.values());
@@ -108,7 +108,7 @@ final class ClusterViewDeltaTrackerTest {
         List.of(volume(1, VolumeRecord.State.ACTIVE)),
         Optional.empty(),
         1);
-    DirectoryView before = history.view();
+    ClusterView before = history.view();
 
     history.update(
         List.of(service(1, true, (1 << 19) - 100), service(2, true, 1 << 19)),
@@ -117,7 +117,7 @@ final class ClusterViewDeltaTrackerTest {
         1);
 
     assertThat(history.view()).isEqualTo(before);
-    assertThat(history.since(before.version())).isEqualTo(DirectoryNews.none(before.version()));
+    assertThat(history.since(before.version())).isEqualTo(ClusterViewDelta.none(before.version()));
   }
 
   @Test
@@ -125,7 +125,7 @@ final class ClusterViewDeltaTrackerTest {
     ClusterViewDeltaTracker history = new ClusterViewDeltaTracker();
     history.begin(1);
     history.update(List.of(service(1, true, 4096)), List.of(), Optional.empty(), 1);
-    DirectoryView before = history.view();
+    ClusterView before = history.view();
 
     history.update(List.of(service(1, true, 3000)), List.of(), Optional.empty(), 1);
 
@@ -144,18 +144,18 @@ final class ClusterViewDeltaTrackerTest {
     ClusterViewDeltaTracker history = new ClusterViewDeltaTracker();
     history.begin(1);
     history.update(disks(services, 0), List.of(), Optional.empty(), 1);
-    DirectoryView before = history.view();
+    ClusterView before = history.view();
     history.update(disks(services, written), List.of(), Optional.empty(), 1);
     return !history.since(before.version()).services().isEmpty();
   }
 
-  private static List<ServiceStatus> disks(int services, long written) {
-    List<ServiceStatus> all = new ArrayList<>();
+  private static List<RegisteredNode> disks(int services, long written) {
+    List<RegisteredNode> all = new ArrayList<>();
     for (int i = 0; i < services; i++) {
-      ServiceRecord r = service(i, true, 0).record();
+      NodeRegistration r = service(i, true, 0).record();
       all.add(
-          new ServiceStatus(
-              new ServiceRecord(
+          new RegisteredNode(
+              new NodeRegistration(
                   r.node(), r.roles(), r.address(), r.stream(), 10L << 40, (8L << 40) - written),
               true,
               0));
@@ -181,11 +181,11 @@ final class ClusterViewDeltaTrackerTest {
     return !history.view().version().equals(known);
   }
 
-  private static List<ServiceStatus> busy(int load) {
-    ServiceRecord r = service(1, true, 0).record();
+  private static List<RegisteredNode> busy(int load) {
+    NodeRegistration r = service(1, true, 0).record();
     return List.of(
-        new ServiceStatus(
-            new ServiceRecord(
+        new RegisteredNode(
+            new NodeRegistration(
                 r.node(),
                 r.roles(),
                 r.address(),

@@ -3,13 +3,14 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.DirectoryNews;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
@@ -96,10 +97,10 @@ final class DirServiceEntityTest {
   }
 
   private void register() {
-    TestProbe<DirectoryNews> probe = kit.createTestProbe(DirectoryNews.class);
+    TestProbe<ClusterViewDelta> probe = kit.createTestProbe(ClusterViewDelta.class);
     directory.tell(
         new DirServiceCommand.Heartbeat(
-            new ServiceRecord(
+            new NodeRegistration(
                 new NodeId(new UUID(0, 1)),
                 List.of(Role.MRC, Role.OSD),
                 "h:1",
@@ -111,14 +112,14 @@ final class DirServiceEntityTest {
     assertThat(probe.receiveMessage(LIMIT).services()).hasSize(1);
   }
 
-  private DirectoryView view() {
-    TestProbe<DirectoryNews> probe = kit.createTestProbe(DirectoryNews.class);
+  private ClusterView view() {
+    TestProbe<ClusterViewDelta> probe = kit.createTestProbe(ClusterViewDelta.class);
     directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, probe.ref()));
-    return DirectoryView.EMPTY.with(probe.receiveMessage(LIMIT));
+    return ClusterView.EMPTY.with(probe.receiveMessage(LIMIT));
   }
 
-  private TestProbe<Result<VolumeRecord>> create(String name) {
-    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+  private TestProbe<Result<RegisteredVolume>> create(String name) {
+    TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
     directory.tell(new DirServiceCommand.CreateVolume(name, POLICY, 1, creator.ref()));
     return creator;
   }
@@ -138,7 +139,7 @@ final class DirServiceEntityTest {
   }
 
   private void createActiveVolume(String name) {
-    TestProbe<Result<VolumeRecord>> creator = create(name);
+    TestProbe<Result<RegisteredVolume>> creator = create(name);
     expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
     assertThat(creator.receiveMessage(LIMIT).orThrow().state())
         .isEqualTo(VolumeRecord.State.ACTIVE);
@@ -146,7 +147,7 @@ final class DirServiceEntityTest {
 
   @Test
   void creationIsAbortedIfMrcIsFull() {
-    TestProbe<Result<VolumeRecord>> creator = create("v");
+    TestProbe<Result<RegisteredVolume>> creator = create("v");
 
     expectRequest(VolumeCommand.Initialize.class)
         .replyTo()
@@ -161,7 +162,7 @@ final class DirServiceEntityTest {
 
   @Test
   void lateInitializeReplyDoesNotCompleteRemoval() {
-    TestProbe<Result<VolumeRecord>> creator = create("v");
+    TestProbe<Result<RegisteredVolume>> creator = create("v");
     VolumeCommand.Initialize initialize = expectRequest(VolumeCommand.Initialize.class);
     TestProbe<Result<Done>> remover = remove("v");
     VolumeCommand.Destroy destroy = expectRequest(VolumeCommand.Destroy.class);
@@ -181,7 +182,7 @@ final class DirServiceEntityTest {
 
   @Test
   void volumeBecomesActiveAfterAllPartitions() {
-    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
     directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 3, creator.ref()));
 
     for (int i = 0; i < 3; i++) {
@@ -219,7 +220,7 @@ final class DirServiceEntityTest {
                 () -> ReplicationGroup.SOLE,
                 Clock.systemUTC()));
     register();
-    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
     directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 2, creator.ref()));
 
     TestConditionPoller.holds("requests", LIMIT, () -> busy.sum() >= 12);
@@ -229,7 +230,7 @@ final class DirServiceEntityTest {
 
   @Test
   void timeoutIsNotLoggedAfterRetrySucceeded() {
-    TestProbe<Result<VolumeRecord>> creator = create("v");
+    TestProbe<Result<RegisteredVolume>> creator = create("v");
     VolumeCommand.Initialize lost = expectRequest(VolumeCommand.Initialize.class);
     VolumeCommand.Initialize again = expectRequest(VolumeCommand.Initialize.class);
     again.replyTo().tell(Result.ok(Done.DONE));
@@ -271,12 +272,12 @@ final class DirServiceEntityTest {
     TestProbe<Result<Done>> unanswered = remove("stays");
     expectRequest(VolumeCommand.Destroy.class);
     unanswered.expectNoMessage(QUIET);
-    DirectoryView before = view();
+    ClusterView before = view();
 
     stop();
     start();
 
-    DirectoryView after = view();
+    ClusterView after = view();
     assertThat(after.version()).isGreaterThan(before.version());
     assertThat(after.volumes()).isEqualTo(before.volumes());
     TestProbe<Result<Done>> remover = remove("stays");
@@ -289,7 +290,7 @@ final class DirServiceEntityTest {
     return new GroupMasterLease(new MasterEpoch(epoch), Instant.MAX);
   }
 
-  private Result<VolumeRecord> refusal() {
+  private Result<RegisteredVolume> refusal() {
     return create("refused").receiveMessage(LIMIT);
   }
 
@@ -376,11 +377,11 @@ final class DirServiceEntityTest {
     kit.stop(directory);
 
     directory = member(new FullDiskGroup(true));
-    assertThat(((Result.Failed<VolumeRecord>) refusal()).errno()).isEqualTo(Errno.EAGAIN);
+    assertThat(((Result.Failed<RegisteredVolume>) refusal()).errno()).isEqualTo(Errno.EAGAIN);
     kit.stop(directory);
 
     directory = member(new FullDiskGroup(false));
-    assertThat(((Result.Failed<VolumeRecord>) refusal()).errno()).isEqualTo(Errno.ENOSPC);
+    assertThat(((Result.Failed<RegisteredVolume>) refusal()).errno()).isEqualTo(Errno.ENOSPC);
   }
 
   @Test
@@ -394,11 +395,11 @@ final class DirServiceEntityTest {
     directory.tell(new DirServiceEntity.Begin());
     register();
     createActiveVolume("v");
-    DirectoryView before = view();
+    ClusterView before = view();
 
     mastership.set(new GroupMasterLease(new MasterEpoch(7), Instant.EPOCH));
     assertThat(refusal()).isInstanceOf(Result.Failed.class);
-    TestProbe<DirectoryNews> unanswered = kit.createTestProbe(DirectoryNews.class);
+    TestProbe<ClusterViewDelta> unanswered = kit.createTestProbe(ClusterViewDelta.class);
     directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, unanswered.ref()));
     unanswered.expectNoMessage(QUIET);
 
@@ -409,10 +410,10 @@ final class DirServiceEntityTest {
     directory.tell(new DirServiceEntity.Begin());
     kit.createTestProbe().expectTerminated(directory, LIMIT);
     directory = member(mastership);
-    DirectoryView after = view();
+    ClusterView after = view();
     assertThat(after.version().incarnation()).isGreaterThan(before.version().incarnation());
     assertThat(after.volumes()).isEqualTo(before.volumes());
-    assertThat(after.services()).allMatch(ServiceStatus::online);
+    assertThat(after.services()).allMatch(RegisteredNode::online);
   }
 
   @Test
@@ -453,7 +454,7 @@ final class DirServiceEntityTest {
       state =
           state
               .with(
-                  new ServiceRecord(
+                  new NodeRegistration(
                       node,
                       List.of(Role.values()),
                       text,
@@ -461,7 +462,7 @@ final class DirServiceEntityTest {
                       Long.MAX_VALUE,
                       Long.MAX_VALUE))
               .with(
-                  new VolumeRecord(
+                  new RegisteredVolume(
                       new VolumeId(UUID.randomUUID()),
                       text,
                       new VolumePolicy(new StripingPolicy(1 << 20, 256), 0777, -1, -1),
@@ -477,13 +478,13 @@ final class DirServiceEntityTest {
 
   @Test
   void aRepeatedRequestGetsTheSameVolumeFromTheNextDir() {
-    TestProbe<Result<VolumeRecord>> lost = kit.createTestProbe();
+    TestProbe<Result<RegisteredVolume>> lost = kit.createTestProbe();
     directory.tell(new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, lost.ref(), 7));
     VolumeId id = view().volume("v").orElseThrow().id();
     stop();
     start();
 
-    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
     var again = new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 7);
     directory.tell(again);
     expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));

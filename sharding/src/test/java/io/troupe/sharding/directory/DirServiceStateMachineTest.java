@@ -3,11 +3,12 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
@@ -40,8 +41,8 @@ final class DirServiceStateMachineTest {
   private final DirServiceStateMachine core = new DirServiceStateMachine(LIMITS, NOW);
   private ClusterCatalogState state = ClusterCatalogState.EMPTY;
 
-  private static ServiceRecord service(int n, long free, Role... roles) {
-    return new ServiceRecord(
+  private static NodeRegistration service(int n, long free, Role... roles) {
+    return new NodeRegistration(
         new NodeId(new UUID(0, n)),
         List.of(roles),
         "h:" + n,
@@ -51,16 +52,16 @@ final class DirServiceStateMachineTest {
   }
 
   /** The record of a node whose object stream is not listening yet. */
-  private static ServiceRecord starting(int n, Role... roles) {
-    return new ServiceRecord(
+  private static NodeRegistration starting(int n, Role... roles) {
+    return new NodeRegistration(
         new NodeId(new UUID(0, n)), List.of(roles), "h:" + n, Optional.empty(), 1_000, 10);
   }
 
-  private void beat(ServiceRecord s) {
+  private void beat(NodeRegistration s) {
     core.services.heartbeat(state, s, NOW).orThrow().ifPresent(next -> state = next);
   }
 
-  private Result<VolumeRecord> plan(String name, int width) {
+  private Result<RegisteredVolume> plan(String name, int width) {
     return core.volumes.planVolume(
         SiteList.NONE,
         state,
@@ -72,7 +73,7 @@ final class DirServiceStateMachineTest {
         NOW);
   }
 
-  private Result<VolumeRecord> replicated(int metadataReplicas) {
+  private Result<RegisteredVolume> replicated(int metadataReplicas) {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     return core.volumes.planVolume(
         SiteList.NONE, state, "r", policy, metadataReplicas, 1, new VolumeId(new UUID(9, 11)), NOW);
@@ -91,9 +92,9 @@ final class DirServiceStateMachineTest {
         .isPresent();
   }
 
-  private static ServiceRecord withProtocol(int n, int protocol) {
-    ServiceRecord s = service(n, 10, Role.OSD);
-    return new ServiceRecord(
+  private static NodeRegistration withProtocol(int n, int protocol) {
+    NodeRegistration s = service(n, 10, Role.OSD);
+    return new NodeRegistration(
         s.node(),
         s.roles(),
         s.address(),
@@ -154,9 +155,9 @@ final class DirServiceStateMachineTest {
   @Test
   void drainRequiresEnoughRemainingOsds() {
     for (int n = 1; n <= 3; n++) {
-      ServiceRecord s = service(n, 500, Role.OSD, Role.MRC);
+      NodeRegistration s = service(n, 500, Role.OSD, Role.MRC);
       beat(
-          new ServiceRecord(
+          new NodeRegistration(
               s.node(),
               s.roles(),
               s.address(),
@@ -197,7 +198,7 @@ final class DirServiceStateMachineTest {
 
   @Test
   void reportsClockSkew() {
-    ServiceRecord s = service(1, 10, Role.OSD);
+    NodeRegistration s = service(1, 10, Role.OSD);
     beat(s);
     core.liveness.recordClock(s.node(), NOW.minusSeconds(90), NOW);
     assertThat(clockAheadSeconds()).isEqualTo(-90);
@@ -237,7 +238,7 @@ final class DirServiceStateMachineTest {
         .heartbeat(state, service(2, 10, Role.OSD), NOW.minusSeconds(60))
         .orThrow()
         .ifPresent(next -> state = next);
-    DirectoryView before = core.view(state, NOW);
+    ClusterView before = core.view(state, NOW);
     Instant later = NOW.plusSeconds(100);
 
     DirServiceStateMachine next = new DirServiceStateMachine(LIMITS, later, before);
@@ -264,10 +265,10 @@ final class DirServiceStateMachineTest {
   void volumeIsPlacedOnLeastLoadedMrc() {
     beat(service(1, 10, Role.MRC, Role.OSD));
     beat(service(2, 10, Role.MRC));
-    VolumeRecord first = plan("a", 1).orThrow();
+    RegisteredVolume first = plan("a", 1).orThrow();
     state = state.with(first);
 
-    VolumeRecord second =
+    RegisteredVolume second =
         core.volumes
             .planVolume(
                 SiteList.NONE, state, "b", first.policy(), 1, 1, new VolumeId(new UUID(9, 10)), NOW)
@@ -281,17 +282,17 @@ final class DirServiceStateMachineTest {
     for (int n = 1; n <= 4; n++) {
       beat(service(n, 10, Role.MRC, Role.OSD));
     }
-    VolumeRecord first = plan("a", 1).orThrow();
+    RegisteredVolume first = plan("a", 1).orThrow();
     state = state.with(first);
 
-    VolumeRecord second = replicated(3).orThrow();
+    RegisteredVolume second = replicated(3).orThrow();
 
     assertThat(second.partitions().getFirst().isReplicated()).isTrue();
     assertThat(second.members()).hasSize(3).doesNotHaveDuplicates();
     assertThat(second.members()).doesNotContainAnyElementsOf(first.members());
   }
 
-  private Result<VolumeRecord> spread(int metadataReplicas, int partitions) {
+  private Result<RegisteredVolume> spread(int metadataReplicas, int partitions) {
     return core.volumes.planVolume(
         SiteList.NONE,
         state,
@@ -309,8 +310,8 @@ final class DirServiceStateMachineTest {
       beat(service(n, 10, Role.MRC, Role.OSD));
     }
 
-    VolumeRecord alone = spread(1, 6).orThrow();
-    VolumeRecord replicated = spread(2, 6).orThrow();
+    RegisteredVolume alone = spread(1, 6).orThrow();
+    RegisteredVolume replicated = spread(2, 6).orThrow();
 
     assertThat(alone.partitionIds()).hasSize(6);
     for (NodeId node : alone.members()) {
@@ -360,7 +361,7 @@ final class DirServiceStateMachineTest {
         .orThrow()
         .ifPresent(next -> state = next);
 
-    Result<VolumeRecord> plan = plan("a", 2);
+    Result<RegisteredVolume> plan = plan("a", 2);
 
     assertThat(errno(plan)).isEqualTo(Errno.EAGAIN);
     assertThat(((Result.Failed<?>) plan).detail()).contains("only 1 of 2 are online");
@@ -401,7 +402,7 @@ final class DirServiceStateMachineTest {
 
   @Test
   void restartingOsdKeepsItsRecordAndStaysOfflineUntilItListens() {
-    ServiceRecord before = service(1, 10, Role.OSD);
+    NodeRegistration before = service(1, 10, Role.OSD);
     beat(before);
     Instant later = NOW.plusSeconds(6);
 
@@ -421,8 +422,8 @@ final class DirServiceStateMachineTest {
     assertThat(core.view(state, later).online(Role.OSD)).hasSize(1);
   }
 
-  private static ServiceRecord withRequestPort(ServiceRecord s, int port) {
-    return new ServiceRecord(
+  private static NodeRegistration withRequestPort(NodeRegistration s, int port) {
+    return new NodeRegistration(
         s.node(),
         s.roles(),
         s.address(),
@@ -440,7 +441,7 @@ final class DirServiceStateMachineTest {
   @Test
   void startingOsdOfAnOlderReleaseKeepsItsRole() {
     beat(withRequestPort(service(1, 10, Role.MRC, Role.OSD), 4000));
-    ServiceRecord withoutRole = starting(1, Role.MRC);
+    NodeRegistration withoutRole = starting(1, Role.MRC);
 
     assertThat(core.services.heartbeat(state, withoutRole, NOW).orThrow()).isEmpty();
     assertThat(core.services.heartbeat(state, withRequestPort(withoutRole, 4000), NOW).orThrow())
@@ -450,7 +451,7 @@ final class DirServiceStateMachineTest {
 
   @Test
   void osdThatNeverFinishesStartingIsReplaced() {
-    ServiceRecord before = service(1, 10, Role.MRC, Role.OSD);
+    NodeRegistration before = service(1, 10, Role.MRC, Role.OSD);
     beat(before);
     Instant later = NOW.plus(LIMITS.replaceAfter()).plusSeconds(1);
 
@@ -483,12 +484,12 @@ final class DirServiceStateMachineTest {
   @Test
   void theNameOfAVolumeIsFreeWhileItIsBeingRemoved() {
     beat(service(1, 10, Role.OSD, Role.MRC));
-    VolumeRecord old = plan("a", 1).orThrow();
+    RegisteredVolume old = plan("a", 1).orThrow();
     state = state.with(old.in(VolumeRecord.State.ACTIVE));
     assertThat(errno(plan("a", 1))).isEqualTo(Errno.EEXIST);
     state = state.with(old.in(VolumeRecord.State.REMOVING));
 
-    VolumeRecord next =
+    RegisteredVolume next =
         core.volumes
             .planVolume(SiteList.NONE, state, "a", POLICY, 1, 1, new VolumeId(new UUID(9, 10)), NOW)
             .orThrow();
@@ -515,7 +516,7 @@ final class DirServiceStateMachineTest {
     beat(withProtocol(1, ProtocolVersions.RELEASE_0_2));
     state =
         state.with(
-            new VolumeRecord(
+            new RegisteredVolume(
                 ID,
                 "v",
                 POLICY.with(MetadataDurability.ALWAYS),

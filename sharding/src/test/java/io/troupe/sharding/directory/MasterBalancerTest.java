@@ -6,9 +6,9 @@ import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.LeadershipTransferRequest;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
@@ -462,12 +462,12 @@ final class MasterBalancerTest {
 
   @Test
   void remembersSetSizeAcrossMasters() {
-    OsdSet set = new OsdSet(3, PartitionRecord.first(NODES));
+    ReplicaSet set = new ReplicaSet(3, PartitionRecord.first(NODES));
     assertThat(masterBalancer.bytes(set)).isZero();
     List<MemberStatus> members = List.of(new MemberStatus(node(0), true, 40));
 
     masterBalancer.reported(
-        List.of(new PartitionStatus(OsdSet.log(3), node(0), 1, 1, members, 77)), now);
+        List.of(new PartitionStatus(ReplicaSet.log(3), node(0), 1, 1, members, 77)), now);
 
     assertThat(masterBalancer.bytes(set)).isEqualTo(77);
     assertThat(masterBalancer.currentReports(now))
@@ -475,7 +475,7 @@ final class MasterBalancerTest {
         .containsExactly(77L);
 
     masterBalancer.reported(
-        List.of(new PartitionStatus(OsdSet.log(3), node(1), 2, 1, members)), now);
+        List.of(new PartitionStatus(ReplicaSet.log(3), node(1), 2, 1, members)), now);
     assertThat(masterBalancer.bytes(set)).as("the next master is still counting").isEqualTo(77);
   }
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
@@ -42,8 +42,8 @@ final class ReplicaSetGrowthTest {
       now = now.plusSeconds(1);
       for (int n = 1; n <= osds; n++) {
         Optional<Build> build = Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH));
-        ServiceRecord osd =
-            new ServiceRecord(
+        NodeRegistration osd =
+            new NodeRegistration(
                 node(n),
                 List.of(Role.OSD),
                 "h" + n + ":1",
@@ -76,7 +76,7 @@ final class ReplicaSetGrowthTest {
 
     run(10, 3 * STEADY);
 
-    assertThat(state.sets()).extracting(OsdSet::number).hasSize(20).doesNotHaveDuplicates();
+    assertThat(state.sets()).extracting(ReplicaSet::number).hasSize(20).doesNotHaveDuplicates();
     assertThat(state.sets()).filteredOn(s -> s.replicas().size() == 3).hasSize(10);
     for (int osd = 1; osd <= 10; osd++) {
       assertThat(setsOf(osd)).isEqualTo(5);
@@ -94,8 +94,8 @@ final class ReplicaSetGrowthTest {
   void anOsdWhoseStorageFailsIsReplacedThoughItIsOnline() {
     createSetsOnThreeOsds(3);
     run(4, 2);
-    ServiceRecord failing =
-        new ServiceRecord(
+    NodeRegistration failing =
+        new NodeRegistration(
             node(1),
             List.of(Role.OSD),
             "h1:1",
@@ -195,20 +195,22 @@ final class ReplicaSetGrowthTest {
   void newSetIsInitializedOnceMasterOpensIt() {
     createSetsOnThreeOsds(3);
     run(4, 2 * STEADY);
-    assertThat(state.sets()).extracting(OsdSet::begins).containsExactly(false, false, false, true);
+    assertThat(state.sets())
+        .extracting(ReplicaSet::begins)
+        .containsExactly(false, false, false, true);
 
     assertThat(CatalogMembershipUpdates.reported(state, report(0))).isEmpty();
     state = CatalogMembershipUpdates.reported(state, report(100)).orElseThrow();
 
-    assertThat(core.view(state, now).sets()).hasSize(4).noneMatch(OsdSet::begins);
+    assertThat(core.view(state, now).sets()).hasSize(4).noneMatch(ReplicaSet::begins);
     assertThat(CatalogMembershipUpdates.reported(state, report(100))).isEmpty();
   }
 
   private List<PartitionStatus> report(int percent) {
-    OsdSet set = state.sets().getLast();
+    ReplicaSet set = state.sets().getLast();
     List<MemberStatus> members =
         set.keepers().members().stream().map(n -> new MemberStatus(n, true, percent)).toList();
-    return List.of(new PartitionStatus(OsdSet.log(set.number()), node(4), 1, 1, members));
+    return List.of(new PartitionStatus(ReplicaSet.log(set.number()), node(4), 1, 1, members));
   }
 
   @Test

@@ -2,10 +2,10 @@ package io.troupe.sharding.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
@@ -28,23 +28,23 @@ class ReplicaSetPlacementTest {
     return new NodeId(new UUID(0, n));
   }
 
-  private static ServiceRecord osd(int n, String host) {
-    return new ServiceRecord(
+  private static NodeRegistration osd(int n, String host) {
+    return new NodeRegistration(
         node(n), List.of(Role.OSD), host + ":" + n, Optional.empty(), 1_000, 500);
   }
 
   /** One OSD on each host. */
-  private static List<ServiceRecord> osds(int count) {
+  private static List<NodeRegistration> osds(int count) {
     return IntStream.rangeClosed(1, count).mapToObj(n -> osd(n, "h" + n)).toList();
   }
 
-  private static long sets(List<OsdSet> all, int n) {
+  private static long sets(List<ReplicaSet> all, int n) {
     return all.stream().filter(s -> s.keepers().wanted().contains(node(n))).count();
   }
 
   @Test
   void eachOsdIsInAsManySetsAsTheOthers() {
-    List<OsdSet> all =
+    List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
             SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(7), 1);
 
@@ -64,10 +64,10 @@ class ReplicaSetPlacementTest {
 
   @Test
   void membersAreOnDistinctHostsIfPossible() {
-    List<ServiceRecord> osds =
+    List<NodeRegistration> osds =
         List.of(osd(1, "a"), osd(2, "a"), osd(3, "b"), osd(4, "b"), osd(5, "c"));
 
-    for (OsdSet set :
+    for (ReplicaSet set :
         ReplicaSetPlacement.missing(
             SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds, 1)) {
       Set<Object> hosts = new HashSet<>();
@@ -81,20 +81,20 @@ class ReplicaSetPlacementTest {
         .hasSize(3);
   }
 
-  private static List<OsdSet> repair(
-      List<OsdSet> known, List<ServiceRecord> online, Predicate<NodeId> gone) {
+  private static List<ReplicaSet> repair(
+      List<ReplicaSet> known, List<NodeRegistration> online, Predicate<NodeId> gone) {
     return ReplicaSetPlacement.repair(
         SetPlacementRules.DEFAULT, known, online, online, gone, set -> 0);
   }
 
   @Test
   void lostOsdIsReplaced() {
-    List<OsdSet> all =
+    List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
             SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
-    List<ServiceRecord> online = List.of(osd(2, "h2"), osd(3, "h3"), osd(4, "h4"));
+    List<NodeRegistration> online = List.of(osd(2, "h2"), osd(3, "h3"), osd(4, "h4"));
 
-    List<OsdSet> healed = repair(all, online, node(1)::equals);
+    List<ReplicaSet> healed = repair(all, online, node(1)::equals);
 
     // The number of concurrent repairs is limited.
     assertThat(healed).hasSize(2);
@@ -107,14 +107,14 @@ class ReplicaSetPlacementTest {
     assertThat(repair(all, online.subList(0, 2), node(1)::equals)).isEmpty();
   }
 
-  private static OsdSet set(int number, int... members) {
-    return new OsdSet(
+  private static ReplicaSet set(int number, int... members) {
+    return new ReplicaSet(
         number,
         PartitionRecord.first(
             IntStream.of(members).mapToObj(ReplicaSetPlacementTest::node).toList()));
   }
 
-  private static List<ServiceRecord> osdsWithout(int count, int... gone) {
+  private static List<NodeRegistration> osdsWithout(int count, int... gone) {
     return osds(count).stream()
         .filter(s -> IntStream.of(gone).noneMatch(n -> s.node().equals(node(n))))
         .toList();
@@ -122,20 +122,20 @@ class ReplicaSetPlacementTest {
 
   @Test
   void mostDegradedSetIsRepairedFirst() {
-    OsdSet five = set(1, 1, 3, 4, 5, 6);
-    OsdSet fiveWithoutTwo = set(2, 1, 2, 3, 4, 5);
-    OsdSet three = set(3, 2, 4, 5);
+    ReplicaSet five = set(1, 1, 3, 4, 5, 6);
+    ReplicaSet fiveWithoutTwo = set(2, 1, 2, 3, 4, 5);
+    ReplicaSet three = set(3, 2, 4, 5);
     Predicate<NodeId> gone = n -> n.equals(node(1)) || n.equals(node(2));
 
     assertThat(repair(List.of(five, fiveWithoutTwo, three), osdsWithout(9, 1, 2), gone))
-        .extracting(OsdSet::number)
+        .extracting(ReplicaSet::number)
         .containsExactly(3, 2);
   }
 
   /** With many OSDs, each carries little of the repair load. */
   @Test
   void repairConcurrencyGrowsWithOsdCount() {
-    List<OsdSet> known = IntStream.range(1, 10).mapToObj(i -> set(i, 1, i + 1, i + 2)).toList();
+    List<ReplicaSet> known = IntStream.range(1, 10).mapToObj(i -> set(i, 1, i + 1, i + 2)).toList();
 
     assertThat(repair(known, osdsWithout(21, 1), node(1)::equals)).hasSize(5);
   }
@@ -143,52 +143,52 @@ class ReplicaSetPlacementTest {
   /** Such sets cannot change until a member returns. */
   @Test
   void setsWithoutQuorumDoNotBlockOthers() {
-    List<ServiceRecord> online = osdsWithout(6, 1);
-    OsdSet two = set(1, 1, 2);
-    OsdSet other = set(2, 1, 3);
-    OsdSet three = set(3, 1, 4, 5);
+    List<NodeRegistration> online = osdsWithout(6, 1);
+    ReplicaSet two = set(1, 1, 2);
+    ReplicaSet other = set(2, 1, 3);
+    ReplicaSet three = set(3, 1, 4, 5);
     // An older release may have left sets in this state.
-    List<OsdSet> stuck =
+    List<ReplicaSet> stuck =
         List.of(
             two.keptBy(two.keepers().wanting(List.of(node(2), node(3)))),
             other.keptBy(other.keepers().wanting(List.of(node(3), node(4)))));
 
-    List<OsdSet> known = Stream.concat(stuck.stream(), Stream.of(three)).toList();
+    List<ReplicaSet> known = Stream.concat(stuck.stream(), Stream.of(three)).toList();
     assertThat(repair(known, online, node(1)::equals))
-        .extracting(OsdSet::number)
+        .extracting(ReplicaSet::number)
         .containsExactly(3);
     assertThat(repair(List.of(two, other, three), online, node(1)::equals))
-        .extracting(OsdSet::number)
+        .extracting(ReplicaSet::number)
         .containsExactly(3);
-    List<OsdSet> whole = Stream.concat(stuck.stream(), Stream.of(set(3, 4, 5, 6))).toList();
+    List<ReplicaSet> whole = Stream.concat(stuck.stream(), Stream.of(set(3, 4, 5, 6))).toList();
     assertThat(
             ReplicaSetPlacement.move(
                 SetPlacementRules.DEFAULT, whole, online, node(4)::equals, false, set -> 0))
         .hasValueSatisfying(s -> assertThat(s.number()).isEqualTo(3));
   }
 
-  private static ServiceRecord osd(int n, long freeBytes) {
-    return new ServiceRecord(
+  private static NodeRegistration osd(int n, long freeBytes) {
+    return new NodeRegistration(
         node(n), List.of(Role.OSD), "h" + n + ":" + n, Optional.empty(), 1_000, freeBytes);
   }
 
   @Test
   void fullOsdIsNotChosenAndDoesNotBlockRepair() {
-    List<OsdSet> all = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3), set(3, 1, 2, 3));
-    List<ServiceRecord> online = List.of(osd(2, 500), osd(3, 500), osd(4, 10L));
+    List<ReplicaSet> all = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3), set(3, 1, 2, 3));
+    List<NodeRegistration> online = List.of(osd(2, 500), osd(3, 500), osd(4, 10L));
 
     assertThat(repair(all, online, node(1)::equals)).isEmpty();
     // An OSD that is low on space is still used if the set fits.
-    List<ServiceRecord> withLittle = List.of(osd(2, 900), osd(3, 900), osd(4, 90L));
+    List<NodeRegistration> withLittle = List.of(osd(2, 900), osd(3, 900), osd(4, 90L));
     assertThat(repair(all, withLittle, node(1)::equals)).hasSize(2);
 
     // Two sets chose the OSD before it became full; then another OSD joins.
-    List<OsdSet> stuck =
+    List<ReplicaSet> stuck =
         all.stream()
             .map(s -> s.number() == 3 ? s : s.keptBy(s.keepers().wanting(nodes(2, 3, 4))))
             .toList();
     assertThat(ReplicaSetPlacement.isStable(stuck, online)).isTrue();
-    List<ServiceRecord> more = Stream.concat(online.stream(), Stream.of(osd(5, 900L))).toList();
+    List<NodeRegistration> more = Stream.concat(online.stream(), Stream.of(osd(5, 900L))).toList();
     assertThat(repair(stuck, more, node(1)::equals))
         .hasSize(3)
         .allSatisfy(
@@ -200,9 +200,10 @@ class ReplicaSetPlacementTest {
   /** The OSD would become full and block writes to its existing sets. */
   @Test
   void setIsNotPlacedOnOsdWithoutSpace() {
-    List<OsdSet> all = List.of(set(1, 1, 2, 3), set(2, 1, 2, 4), set(3, 1, 3, 4), set(4, 2, 3, 4));
-    List<ServiceRecord> online = List.of(osd(1, 120L), osd(2, 120L), osd(3, 120L), osd(4, 120L));
-    List<ServiceRecord> left = online.subList(1, 4);
+    List<ReplicaSet> all =
+        List.of(set(1, 1, 2, 3), set(2, 1, 2, 4), set(3, 1, 3, 4), set(4, 2, 3, 4));
+    List<NodeRegistration> online = List.of(osd(1, 120L), osd(2, 120L), osd(3, 120L), osd(4, 120L));
+    List<NodeRegistration> left = online.subList(1, 4);
     Predicate<NodeId> one = node(1)::equals;
 
     assertThat(
@@ -219,7 +220,7 @@ class ReplicaSetPlacementTest {
         .isPresent();
 
     // Each set would fit alone, but there is only one OSD for both.
-    List<OsdSet> two = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3));
+    List<ReplicaSet> two = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3));
     assertThat(
             ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, two, left, left, one, set -> 60))
         .hasSize(1);
@@ -231,10 +232,10 @@ class ReplicaSetPlacementTest {
 
   @Test
   void drainingBackfillTargetIsReplaced() {
-    OsdSet moving = set(1, 1, 2, 3);
+    ReplicaSet moving = set(1, 1, 2, 3);
     moving = moving.keptBy(moving.keepers().wanting(nodes(1, 2, 4)));
 
-    List<OsdSet> healed =
+    List<ReplicaSet> healed =
         ReplicaSetPlacement.repair(
             SetPlacementRules.DEFAULT,
             List.of(moving),
@@ -249,11 +250,11 @@ class ReplicaSetPlacementTest {
   }
 
   /** Plans and completes moves until none improves the placement. */
-  private static List<OsdSet> settle(
-      List<OsdSet> known, List<ServiceRecord> online, Predicate<NodeId> drains, int atMost) {
-    List<OsdSet> all = new ArrayList<>(known);
+  private static List<ReplicaSet> settle(
+      List<ReplicaSet> known, List<NodeRegistration> online, Predicate<NodeId> drains, int atMost) {
+    List<ReplicaSet> all = new ArrayList<>(known);
     for (int moves = 0; ; moves++) {
-      Optional<OsdSet> moved =
+      Optional<ReplicaSet> moved =
           ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, drains, true, set -> 0);
       if (moved.isEmpty()) {
         return all;
@@ -262,7 +263,7 @@ class ReplicaSetPlacementTest {
       assertThat(moved.get().keepers().isSettled()).isFalse();
       all.removeIf(s -> s.number() == moved.get().number());
       // No second move starts while one is in progress.
-      List<OsdSet> underWay = new ArrayList<>(all);
+      List<ReplicaSet> underWay = new ArrayList<>(all);
       underWay.add(moved.get());
       assertThat(
               ReplicaSetPlacement.move(
@@ -276,19 +277,19 @@ class ReplicaSetPlacementTest {
 
   @Test
   void newOsdsGetTheirShareAndDrainingOsdIsEmptied() {
-    List<OsdSet> all =
+    List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
             SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(6), 1);
 
-    List<OsdSet> more = settle(all, osds(8), n -> false, 10);
+    List<ReplicaSet> more = settle(all, osds(8), n -> false, 10);
     for (int n = 1; n <= 8; n++) {
       assertThat(sets(more, n)).isBetween(2L, 3L);
     }
 
-    List<OsdSet> drained = settle(more, osds(8), node(2)::equals, 20);
+    List<ReplicaSet> drained = settle(more, osds(8), node(2)::equals, 20);
     assertThat(sets(drained, 2)).isZero();
     // Without a replacement, the draining OSD keeps its replicas.
-    List<OsdSet> three =
+    List<ReplicaSet> three =
         ReplicaSetPlacement.missing(
             SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
     assertThat(
@@ -299,7 +300,7 @@ class ReplicaSetPlacementTest {
 
   @Test
   void setWithOfflineMemberIsNotMoved() {
-    List<OsdSet> all =
+    List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
             SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
 
@@ -319,12 +320,12 @@ class ReplicaSetPlacementTest {
       @ForAll @IntRange(min = 0, max = 3) int zones,
       @ForAll long seed) {
     Random random = new Random(seed);
-    List<ServiceRecord> all = new ArrayList<>();
+    List<NodeRegistration> all = new ArrayList<>();
     for (int n = 1; n <= osds; n++) {
       int host = random.nextInt(hosts);
       String zone = zones == 0 ? "" : "z" + host % zones;
       all.add(
-          new ServiceRecord(
+          new NodeRegistration(
               node(n),
               List.of(Role.OSD),
               "h" + host + ":" + n,
@@ -336,9 +337,9 @@ class ReplicaSetPlacementTest {
               Optional.empty()));
     }
     int members = 2 + random.nextInt(2);
-    long differentHosts = all.stream().map(ServiceRecord::host).distinct().count();
+    long differentHosts = all.stream().map(NodeRegistration::host).distinct().count();
     // The sets were created when there were fewer OSDs.
-    List<OsdSet> known =
+    List<ReplicaSet> known =
         ReplicaSetPlacement.missing(
             SiteRule.NONE,
             List.of(),
@@ -347,11 +348,11 @@ class ReplicaSetPlacementTest {
             all.subList(0, members),
             osds);
 
-    for (OsdSet s : settle(known, all, n -> false, 200)) {
+    for (ReplicaSet s : settle(known, all, n -> false, 200)) {
       long used =
           all.stream()
               .filter(r -> s.keepers().members().contains(r.node()))
-              .map(ServiceRecord::host)
+              .map(NodeRegistration::host)
               .distinct()
               .count();
       assertThat(used).isEqualTo(Math.min(members, differentHosts));

@@ -3,11 +3,11 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
@@ -45,7 +45,7 @@ final class ReplicaSetRebalancingTest {
     return new NodeId(new UUID(0, n));
   }
 
-  private static long bytes(OsdSet set) {
+  private static long bytes(ReplicaSet set) {
     return set.number() <= 3 ? SET_BYTES : 0;
   }
 
@@ -57,8 +57,8 @@ final class ReplicaSetRebalancingTest {
   }
 
   private void heartbeat(int n) {
-    ServiceRecord osd =
-        new ServiceRecord(
+    NodeRegistration osd =
+        new NodeRegistration(
             node(n),
             List.of(Role.OSD),
             "h" + n + ":1",
@@ -82,7 +82,7 @@ final class ReplicaSetRebalancingTest {
     }
   }
 
-  private void copy(OsdSet set) {
+  private void copy(ReplicaSet set) {
     if (++movingSeconds == MOVE_SECONDS) {
       movingSeconds = 0;
       moves++;

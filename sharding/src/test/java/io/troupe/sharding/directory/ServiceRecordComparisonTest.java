@@ -3,8 +3,8 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.id.NodeId;
 import java.lang.reflect.Constructor;
@@ -24,8 +24,8 @@ final class ServiceRecordComparisonTest {
   private static final Set<String> LOAD =
       Set.of("freeBytes", "filesOnlyHere", "stays", "loadMibPerSecond");
 
-  private static final ServiceRecord ONE =
-      new ServiceRecord(
+  private static final NodeRegistration ONE =
+      new NodeRegistration(
           new NodeId(new UUID(0, 1)),
           List.of(Role.MRC),
           "here:1",
@@ -41,8 +41,8 @@ final class ServiceRecordComparisonTest {
           Optional.empty());
 
   /** Differs in every component. */
-  private static final ServiceRecord OTHER =
-      new ServiceRecord(
+  private static final NodeRegistration OTHER =
+      new NodeRegistration(
           new NodeId(new UUID(0, 2)),
           List.of(Role.OSD),
           "there:2",
@@ -62,16 +62,16 @@ final class ServiceRecordComparisonTest {
 
   @Test
   void comparesAllComponentsExceptLoad() throws Exception {
-    RecordComponent[] parts = ServiceRecord.class.getRecordComponents();
-    Constructor<ServiceRecord> constructor =
-        ServiceRecord.class.getConstructor(
+    RecordComponent[] parts = NodeRegistration.class.getRecordComponents();
+    Constructor<NodeRegistration> constructor =
+        NodeRegistration.class.getConstructor(
             Arrays.stream(parts).map(RecordComponent::getType).toArray(Class<?>[]::new));
     for (RecordComponent changed : parts) {
       Object[] values = new Object[parts.length];
       for (int i = 0; i < parts.length; i++) {
         values[i] = parts[i].getAccessor().invoke(parts[i].equals(changed) ? OTHER : ONE);
       }
-      ServiceRecord now = constructor.newInstance(values);
+      NodeRegistration now = constructor.newInstance(values);
 
       assertThat(now).isNotEqualTo(ONE);
       assertThat(ServiceRegistrar.sameService(ONE, now))
@@ -84,12 +84,13 @@ final class ServiceRecordComparisonTest {
   @Test
   void distinguishesShardsFromSmallFiles() {
     assertThat(
-            ServiceRegistrar.sameService(withOnlyHere(ServiceRecord.ONLY_SHARDS), withOnlyHere(1)))
+            ServiceRegistrar.sameService(
+                withOnlyHere(NodeRegistration.ONLY_SHARDS), withOnlyHere(1)))
         .isFalse();
   }
 
-  private static ServiceRecord withOnlyHere(long bytes) {
-    return new ServiceRecord(
+  private static NodeRegistration withOnlyHere(long bytes) {
+    return new NodeRegistration(
         ONE.node(),
         ONE.roles(),
         ONE.address(),

@@ -6,11 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
@@ -75,7 +76,7 @@ final class SitePlacementTest {
               core.services
                   .heartbeat(
                       state,
-                      new ServiceRecord(
+                      new NodeRegistration(
                           node(n),
                           List.of(Role.OSD, Role.MRC),
                           "h" + n + ":1",
@@ -110,7 +111,7 @@ final class SitePlacementTest {
     VolumePolicy policy =
         new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).withReplicas(replicas);
     ClusterCatalogState next = core.sets.withSets(state, names, policy, now).orThrow();
-    VolumeRecord volume =
+    RegisteredVolume volume =
         core.volumes.planVolume(names.sites(), next, "v", policy, 3, 2, VOLUME, now).orThrow();
     state =
         next.with(volume.in(VolumeRecord.State.ACTIVE)).with(next.policies().with(VOLUME, names));
@@ -120,7 +121,7 @@ final class SitePlacementTest {
     return members.stream().map(state.policies()::siteOf).sorted().collect(Collectors.joining());
   }
 
-  private List<OsdSet> sets() {
+  private List<ReplicaSet> sets() {
     return state.sets().stream()
         .filter(
             set ->
@@ -248,7 +249,7 @@ final class SitePlacementTest {
     assertThat(dataSites()).containsOnly("abb");
     assertThat(metadataSites()).containsOnly("abb");
     assertThat(sets())
-        .flatExtracting(OsdSet::replicas)
+        .flatExtracting(ReplicaSet::replicas)
         .containsOnly(node(1), node(3), node(5), node(7));
   }
 

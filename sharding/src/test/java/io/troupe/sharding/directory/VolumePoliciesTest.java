@@ -6,11 +6,12 @@ import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -76,7 +77,7 @@ final class VolumePoliciesTest {
               core.services
                   .heartbeat(
                       state,
-                      new ServiceRecord(
+                      new NodeRegistration(
                           node(n),
                           List.of(Role.OSD),
                           "h" + n + ":1",
@@ -107,7 +108,7 @@ final class VolumePoliciesTest {
       PolicyKind kind, String policy, int rootRedundancy) {
     state =
         state.with(
-            new VolumeRecord(
+            new RegisteredVolume(
                 VOLUME,
                 "v",
                 new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).withReplicas(3),
@@ -131,7 +132,7 @@ final class VolumePoliciesTest {
     var unused = change(PolicyKind.PLACEMENT, SSD, 0).orThrow();
   }
 
-  private List<OsdSet> sets(String placement) {
+  private List<ReplicaSet> sets(String placement) {
     return state.sets().stream()
         .filter(s -> state.policies().placementOfSet(s.number()).equals(placement))
         .toList();

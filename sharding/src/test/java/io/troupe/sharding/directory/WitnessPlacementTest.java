@@ -3,11 +3,11 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class WitnessPlacementTest {
       for (int n : online) {
         var build = Optional.of(new Build("v", protocol, Instant.EPOCH));
         var osd =
-            new ServiceRecord(
+            new NodeRegistration(
                 node(n),
                 List.of(Role.OSD, Role.MRC),
                 "h" + n / 10 + ":" + n,
@@ -68,7 +68,7 @@ final class WitnessPlacementTest {
                 n == faulty ? Optional.of("its index is damaged") : Optional.empty());
         core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
-      List<OsdSet> before = state.sets();
+      List<ReplicaSet> before = state.sets();
       core.maintenance.repairSets(state, set -> 1, now).ifPresent(next -> state = next);
       state =
           state.with(
@@ -133,7 +133,7 @@ final class WitnessPlacementTest {
   void setsSpreadToNewHostsAndConverge() {
     createOn(10, 11, 12);
     run(10, 11, 12, 20, 30);
-    List<OsdSet> spread = state.sets();
+    List<ReplicaSet> spread = state.sets();
     run(10, 11, 12, 20, 30);
 
     spread.forEach(s -> assertThreeHosts(s.keepers()));
@@ -180,7 +180,7 @@ final class WitnessPlacementTest {
 
   @Test
   void aSilentDirMemberStaysListedSoThatItCanBeReplaced() {
-    var dir = new ServiceRecord(node(10), List.of(Role.DIR), "h1:10", Optional.empty(), 0, 0);
+    var dir = new NodeRegistration(node(10), List.of(Role.DIR), "h1:10", Optional.empty(), 0, 0);
     ClusterCatalogState listed = state.with(dir);
     PartitionRecord group = PartitionRecord.first(List.of(node(10), node(20), node(30)));
     Instant later = now.plus(Duration.ofDays(31));
@@ -194,8 +194,8 @@ final class WitnessPlacementTest {
     run(10, 20, 30);
     run(10);
     List<NodeId> all = List.of(node(10), node(20), node(30));
-    OsdSet before = new OsdSet(1, PartitionRecord.first(all));
-    OsdSet recovered = before.keptBy(new PartitionRecord(9, List.of(node(10)), all));
+    ReplicaSet before = new ReplicaSet(1, PartitionRecord.first(all));
+    ReplicaSet recovered = before.keptBy(new PartitionRecord(9, List.of(node(10)), all));
 
     state = core.services.decommission(state, node(30), now).orThrow().orElseThrow();
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
@@ -111,14 +111,17 @@ final class DamagedGroupMemberTrackerTest {
   @Test
   void aMemberRejoinsTheSetWhoseIndexHasLostRecords() throws Exception {
     start(List.of("gateway"), (system, damagedMemberTracker) -> awaitResolved(system));
-    lose(OsdSet.indices(10) + "osd.object", new byte[1], List.of(OsdSet.log(1), OsdSet.log(10)));
-    ReplicationGroupId damaged = ReplicationGroupIdFactory.of(OsdSet.log(10));
+    lose(
+        ReplicaSet.indices(10) + "osd.object",
+        new byte[1],
+        List.of(ReplicaSet.log(1), ReplicaSet.log(10)));
+    ReplicationGroupId damaged = ReplicationGroupIdFactory.of(ReplicaSet.log(10));
 
     start(
         List.of("osd"),
         (system, damagedMemberTracker) -> {
           assertThat(damagedMemberTracker.contains(damaged)).isTrue();
-          assertThat(damagedMemberTracker.contains(ReplicationGroupIdFactory.of(OsdSet.log(1))))
+          assertThat(damagedMemberTracker.contains(ReplicationGroupIdFactory.of(ReplicaSet.log(1))))
               .isFalse();
 
           damagedMemberTracker.clear(damaged);
@@ -127,7 +130,7 @@ final class DamagedGroupMemberTrackerTest {
           TestConditionPoller.holds(
               "losses to be resolved",
               LIMIT,
-              () -> store.losses(OsdSet.INDICES).stream().allMatch(loss -> loss.index() < 0));
+              () -> store.losses(ReplicaSet.INDICES).stream().allMatch(loss -> loss.index() < 0));
         });
     start(
         List.of("osd"),
@@ -178,11 +181,11 @@ final class DamagedGroupMemberTrackerTest {
 
   @Test
   void aTrustedMemberLoadsALogWithAGap() throws Exception {
-    ReplicationGroupId group = ReplicationGroupIdFactory.of(OsdSet.log(1));
+    ReplicationGroupId group = ReplicationGroupIdFactory.of(ReplicaSet.log(1));
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
       ReplicationGroupBackingStore groups = ReplicationGroupBackingStore.of(store);
       VoterConfiguration members = new VoterConfiguration(1, Set.of(new GroupMemberId("a")));
-      GroupMemberStorageLifecycle.adopt(groups, group, OsdSet.log(1).toString(), members);
+      GroupMemberStorageLifecycle.adopt(groups, group, ReplicaSet.log(1).toString(), members);
       byte[] afterGap = ByteBuffer.allocate(16).putLong(group.value()).putLong(3).array();
       store.commitAndWait(
           new WriteBatch().put(store.index("group.log"), afterGap, new byte[1]), Durability.SYNC);

@@ -3,8 +3,9 @@ package io.troupe.sharding.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.FsException;
@@ -48,11 +49,11 @@ final class UnknownMasterTest {
   void makeVolume() {
     VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     PartitionRecord both = PartitionRecord.first(List.of(SELF, new NodeId(new UUID(0, 2))));
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             PARTITION.volume(), "home", policy, List.of(both), VolumeRecord.State.ACTIVE);
     ClusterViewCache.get(kit.system())
-        .publish(new DirectoryView(new ViewVersion(1, 1), List.of(), List.of(volume)));
+        .publish(new ClusterView(new ViewVersion(1, 1), List.of(), List.of(volume)));
   }
 
   @AfterEach

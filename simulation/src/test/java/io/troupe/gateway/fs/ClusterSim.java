@@ -1,10 +1,11 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -80,7 +81,7 @@ final class ClusterSim
   final ClusterSimSettings settings;
   final ClusterSimScenario scenario;
   final ConsistencyModel consistencyModel;
-  DirectoryView view;
+  ClusterView view;
   Optional<SimCaches> caches = Optional.empty();
   final SimMrc mrc;
   final SimSites sites;
@@ -166,33 +167,33 @@ final class ClusterSim
     this.clusterFaultInjector = new ClusterFaultInjector(this);
   }
 
-  private DirectoryView viewOf(VolumePolicy policy) {
+  private ClusterView viewOf(VolumePolicy policy) {
     PartitionRecord partition = PartitionRecord.first(List.of(new NodeId(new UUID(2, 2))));
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             SimMrc.PARTITION.volume(),
             "simulated",
             policy,
             List.of(partition),
             VolumeRecord.State.ACTIVE);
-    return new DirectoryView(
+    return new ClusterView(
         ViewVersion.NONE, services(), List.of(volume), Optional.empty(), settings.protocol());
   }
 
   /** Only the scans of snapshots look for OSDs in the view. */
-  private List<ServiceStatus> services() {
+  private List<RegisteredNode> services() {
     return osdIds.stream()
         .filter(osd -> !osd.isSet())
         .map(
             osd ->
-                new ServiceRecord(
+                new NodeRegistration(
                     osd.node(),
                     List.of(Role.OSD),
                     "simulated",
                     Optional.empty(),
                     1L << 30,
                     1L << 30))
-        .map(osd -> new ServiceStatus(osd, true, 0, 0))
+        .map(osd -> new RegisteredNode(osd, true, 0, 0))
         .toList();
   }
 

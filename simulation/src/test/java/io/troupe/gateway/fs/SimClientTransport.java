@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -166,7 +166,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   }
 
   @Override
-  public DirectoryView view() {
+  public ClusterView view() {
     return cluster.view;
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
@@ -42,8 +42,8 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_DELAY_MILLIS = 1_000;
 
-  private static final DirectoryView VIEW =
-      new DirectoryView(
+  private static final ClusterView VIEW =
+      new ClusterView(
           ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), INODE);
@@ -91,7 +91,7 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
   }
 
   @Override
-  public DirectoryView view() {
+  public ClusterView view() {
     return VIEW;
   }
 

@@ -1,6 +1,6 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
@@ -50,8 +50,8 @@ final class SimCachingMount extends StubClusterRpcClient
   private static final PartitionId PARTITION = SimMrc.PARTITION;
   private static final long ROOT = FileId.ROOT_INODE;
   private static final Duration SECOND = Duration.ofSeconds(1);
-  private static final DirectoryView VIEW =
-      new DirectoryView(
+  private static final ClusterView VIEW =
+      new ClusterView(
           ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   private final SimTimer events;
@@ -132,7 +132,7 @@ final class SimCachingMount extends StubClusterRpcClient
   }
 
   @Override
-  public DirectoryView view() {
+  public ClusterView view() {
     return VIEW;
   }
 

@@ -2,7 +2,7 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
@@ -73,8 +73,8 @@ final class SmallFileRequestCountTest {
   private static final ReplicaLocationList XLOCS =
       new ReplicaLocationList(
           1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
-  private static final DirectoryView VIEW =
-      new DirectoryView(
+  private static final ClusterView VIEW =
+      new ClusterView(
           ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
 
   private final SimTimer events = new SimTimer(new SplittableRandom(1));
@@ -160,7 +160,7 @@ final class SmallFileRequestCountTest {
     }
 
     @Override
-    public DirectoryView view() {
+    public ClusterView view() {
       return VIEW;
     }
 

@@ -7,11 +7,11 @@ import io.troupe.actors.cache.CacheSafetyRule;
 import io.troupe.actors.cache.ObjectVersion;
 import io.troupe.actors.cache.VersionList;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Errno;
@@ -63,7 +63,7 @@ public final class SimCaches {
   private final Set<CacheSafetyRule> rules;
   private final Cluster cluster;
   private final int siteCount;
-  private final DirectoryView view;
+  private final ClusterView view;
   private final ClusterPolicies policies;
   private final Map<OsdId, Machine> machines = new LinkedHashMap<>();
   private final Map<VersionKey, byte[]> contents = new HashMap<>();
@@ -80,19 +80,19 @@ public final class SimCaches {
       Set<CacheSafetyRule> rules,
       int siteCount,
       int cachesPerSite,
-      DirectoryView without,
+      ClusterView without,
       Cluster cluster) {
     this.events = events;
     this.rules = rules;
     this.cluster = cluster;
     this.siteCount = siteCount;
-    List<ServiceStatus> services = new ArrayList<>(without.services());
+    List<RegisteredNode> services = new ArrayList<>(without.services());
     List<NodePolicies> labels = new ArrayList<>();
     for (int i = 0; i < siteCount * cachesPerSite; i++) {
       NodeId node = new NodeId(new UUID(7, i));
       services.add(
-          new ServiceStatus(
-              new ServiceRecord(
+          new RegisteredNode(
+              new NodeRegistration(
                   node, List.of(Role.OSD), "simulated", Optional.empty(), SIZE_BYTES, SIZE_BYTES),
               true,
               0));
@@ -104,13 +104,13 @@ public final class SimCaches {
       machines.put(OsdId.of(node), new Machine(node, i % siteCount));
     }
     this.view =
-        new DirectoryView(
+        new ClusterView(
             without.version(), services, without.volumes(), without.keepers(), without.protocol());
     this.policies = ClusterPolicies.NONE.withNodes(labels);
     machines.values().forEach(Machine::start);
   }
 
-  public DirectoryView view() {
+  public ClusterView view() {
     return view;
   }
 

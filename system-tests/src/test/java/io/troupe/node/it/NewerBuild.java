@@ -44,7 +44,7 @@ final class NewerBuild {
         "  record GetNews(",
         """
         record Beat(
-            ServiceRecord service, ViewVersion known, ActorRef<DirectoryNews> replyTo, String motto)
+            NodeRegistration service, ViewVersion known, ActorRef<ClusterViewDelta> replyTo, String motto)
             implements DirServiceCommand {}
 
         record GetNews(\
@@ -106,11 +106,11 @@ final class NewerBuild {
         "  public ClusterCatalogState {",
         """
         public ClusterCatalogState(
-            List<ServiceRecord> services,
-            List<VolumeRecord> volumes,
+            List<NodeRegistration> services,
+            List<RegisteredVolume> volumes,
             Optional<PartitionRecord> dirGroup,
             int protocol,
-            List<OsdSet> sets,
+            List<ReplicaSet> sets,
             List<NodeId> draining,
             Optional<ClusterPolicies> storedPolicies) {
           this(

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.access.FileCapabilityToken;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Attributes;
@@ -169,7 +169,7 @@ final class UntrustedClientAccessTest {
                   .inode())
           .isEqualTo(top.inode());
       assertThat(rogue.port().view().volumes())
-          .extracting(VolumeRecord::name)
+          .extracting(RegisteredVolume::name)
           .containsExactly("home");
     }
   }

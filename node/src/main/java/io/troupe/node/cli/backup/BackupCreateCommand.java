@@ -1,6 +1,6 @@
 package io.troupe.node.cli.backup;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.VolumeFeature;
@@ -160,9 +160,9 @@ final class BackupCreateCommand implements Callable<Integer> {
 
   private VolumeDescription describe(CliConnection troupe, VolumeFileSystem fs)
       throws InterruptedException {
-    VolumeRecord found =
+    RegisteredVolume found =
         troupe
-            .awaitWithRetry(troupe.client()::status)
+            .awaitWithRetry(troupe.client()::clusterView)
             .volume(fs.volume())
             .orElseThrow(() -> new CommandFailedException("volume " + volume + " was removed"));
     List<Quota> quotas =

@@ -1,6 +1,7 @@
 package io.troupe.node.cli.backup;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -138,8 +139,8 @@ final class BackupRestoreCommand implements Callable<Integer> {
               destination, RepositoryLock.Operation.RESTORE, InstantSource.system())) {
         Manifest wanted = find(repository);
         try (CliConnection troupe = CliConnection.connect(cluster, config)) {
-          Optional<VolumeRecord> existing =
-              troupe.await(troupe.admin().volumes()).stream()
+          Optional<RegisteredVolume> existing =
+              troupe.await(troupe.admin().clusterView()).volumes().stream()
                   .filter(v -> v.name().equals(volume) && v.state() == VolumeRecord.State.ACTIVE)
                   .findAny();
           if (existing.isEmpty()) {

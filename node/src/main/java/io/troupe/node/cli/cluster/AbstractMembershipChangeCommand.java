@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
@@ -30,7 +30,7 @@ abstract class AbstractMembershipChangeCommand implements Callable<Integer> {
 
   abstract CommonOptions common();
 
-  abstract RequestedMembershipChange requestedChange(DirectoryView view);
+  abstract RequestedMembershipChange requestedChange(ClusterView view);
 
   abstract void submit(CliConnection troupe, PartitionChange change) throws InterruptedException;
 
@@ -44,7 +44,7 @@ abstract class AbstractMembershipChangeCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connect(cluster, common().load(ConfigFactory.empty()))) {
       RequestedMembershipChange requestedGroupChange =
-          requestedChange(troupe.await(troupe.client().status()));
+          requestedChange(troupe.await(troupe.client().clusterView()));
       submit(troupe, requestedGroupChange.change());
       if (!noWait) {
         CliProgressPoller.untilDone(

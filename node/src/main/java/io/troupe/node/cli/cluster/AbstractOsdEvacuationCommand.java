@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
@@ -39,10 +39,10 @@ abstract class AbstractOsdEvacuationCommand implements Callable<Integer> {
   private boolean json;
 
   /** Resolves the node named on the command line. */
-  abstract NodeId resolveNode(DirectoryView view, String nodeName);
+  abstract NodeId resolveNode(ClusterView view, String nodeName);
 
   /** Submits the request to the cluster, or throws if it is not allowed. */
-  abstract void submit(CliConnection troupe, DirectoryView view, NodeId node)
+  abstract void submit(CliConnection troupe, ClusterView view, NodeId node)
       throws InterruptedException;
 
   /** Whether the status shows no remaining work. */
@@ -61,14 +61,14 @@ abstract class AbstractOsdEvacuationCommand implements Callable<Integer> {
   public final Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connect(cluster, OsdAdminCommand.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.client().status());
+      ClusterView view = troupe.await(troupe.client().clusterView());
       NodeId node = resolveNode(view, name);
       submit(troupe, view, node);
       if (!noWait) {
         AtomicReference<OsdEvacuationStatus> last = new AtomicReference<>();
         CliProgressPoller.untilDone(
             () -> {
-              DirectoryView latest = troupe.awaitWithRetry(troupe.client()::status);
+              ClusterView latest = troupe.awaitWithRetry(troupe.client()::clusterView);
               OsdEvacuationStatus now =
                   new OsdEvacuationStatus(
                       latest,

@@ -1,11 +1,12 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
@@ -21,14 +22,14 @@ public final class ClusterHealthWarnings {
   /** A disk is low on space if less than its capacity divided by this number is free. */
   private static final int LOW_SPACE_DIVISOR = 20;
 
-  private final DirectoryView view;
+  private final ClusterView view;
   private final Set<PartitionId> served;
   private final ReplicaSetHealth replicaSetHealth;
   private final CodedSetsReport coding;
   private final List<String> lines = new ArrayList<>();
 
   private ClusterHealthWarnings(
-      DirectoryView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
+      ClusterView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
     this.coding = coding;
     this.view = view;
     this.replicaSetHealth = ReplicaSetHealth.of(view, partitions, coding);
@@ -36,12 +37,12 @@ public final class ClusterHealthWarnings {
   }
 
   /** Returns the warnings about a cluster without erasure codes. */
-  public static List<String> of(DirectoryView view, List<PartitionStatus> partitions) {
+  public static List<String> of(ClusterView view, List<PartitionStatus> partitions) {
     return of(view, partitions, CodedSetsReport.EMPTY);
   }
 
   public static List<String> of(
-      DirectoryView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
+      ClusterView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
     ClusterHealthWarnings c = new ClusterHealthWarnings(view, partitions, coding);
     view.services().forEach(c::node);
     view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).forEach(c::volume);
@@ -51,8 +52,8 @@ public final class ClusterHealthWarnings {
     return List.copyOf(c.lines);
   }
 
-  private void node(ServiceStatus s) {
-    ServiceRecord r = s.record();
+  private void node(RegisteredNode s) {
+    NodeRegistration r = s.record();
     if (!s.online() || r.isGivenUp()) {
       offline(r);
       return;
@@ -89,7 +90,7 @@ public final class ClusterHealthWarnings {
     }
   }
 
-  private void offline(ServiceRecord r) {
+  private void offline(NodeRegistration r) {
     String replace = "troupe node replace %s NEW".formatted(r.node());
     boolean isMember =
         ReplicationGroupCatalogEntry.active(view)
@@ -139,7 +140,7 @@ public final class ClusterHealthWarnings {
     }
   }
 
-  private void volume(VolumeRecord v) {
+  private void volume(RegisteredVolume v) {
     List<PartitionRecord> partitions = v.partitions();
     for (int i = 0; i < partitions.size(); i++) {
       PartitionRecord p = partitions.get(i);

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
@@ -38,7 +38,7 @@ public record CodedSetsReport(
   }
 
   /** Asks all masters at once, which takes a few seconds at most. */
-  public static CodedSetsReport fetch(CliConnection troupe, DirectoryView view)
+  public static CodedSetsReport fetch(CliConnection troupe, ClusterView view)
       throws InterruptedException {
     return fetch(troupe, view, set -> 0);
   }
@@ -49,12 +49,12 @@ public record CodedSetsReport(
    * @param codeBelow by set; see {@link ReplicaCommand.Coding}
    */
   public static CodedSetsReport fetch(
-      CliConnection troupe, DirectoryView view, IntUnaryOperator codeBelow)
+      CliConnection troupe, ClusterView view, IntUnaryOperator codeBelow)
       throws InterruptedException {
     Map<Integer, CodingStatus> answered = new TreeMap<>();
     Map<Integer, String> unanswered = new TreeMap<>();
     Map<Integer, CompletionStage<CodingStatus>> asked = new TreeMap<>();
-    for (OsdSet set : view.sets()) {
+    for (ReplicaSet set : view.sets()) {
       if (set.redundancy().code().isEmpty() || set.begins()) {
         continue;
       }
@@ -77,7 +77,7 @@ public record CodedSetsReport(
   }
 
   /** Treats a set as unanswered if its status still counts on the shards of an offline OSD. */
-  CodedSetsReport withoutOutdated(DirectoryView view) {
+  CodedSetsReport withoutOutdated(ClusterView view) {
     Map<Integer, CodingStatus> current = new TreeMap<>();
     Map<Integer, String> unknown = new TreeMap<>(unanswered);
     answered.forEach(
@@ -165,7 +165,7 @@ public record CodedSetsReport(
         .anyMatch(
             e ->
                 e.getValue().spareShards()
-                    < OsdSet.codeOf(e.getKey()).orElseThrow().parityShards());
+                    < ReplicaSet.codeOf(e.getKey()).orElseThrow().parityShards());
   }
 
   /** Returns how many more OSDs every known stripe can lose. */

@@ -1,9 +1,9 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.node.cli.output.ByteSize;
@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Lists the problems of erasure-coded data, one line each with cause and remedy. Pure. */
-record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
+record CodingWarnings(ClusterView view, CodedSetsReport coding) {
   /** Each set can have a reason of its own. */
   private static final int MAX_BLOCKED_REASONS = 3;
 
@@ -67,7 +67,7 @@ record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
     String offline =
         offlineHolders(status -> status.unreadableBytes() > 0).stream()
             .filter(r -> !r.isGivenUp())
-            .map(ServiceRecord::address)
+            .map(NodeRegistration::address)
             .collect(Collectors.joining(", "));
     String remedy =
         !offline.isEmpty()
@@ -116,10 +116,10 @@ record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
         .anyMatch(shards -> !shards.isOnline() && view.isOnline(shards.osd()));
   }
 
-  private List<ServiceRecord> offlineHolders(Predicate<CodingStatus> of) {
+  private List<NodeRegistration> offlineHolders(Predicate<CodingStatus> of) {
     return view.services().stream()
         .filter(s -> !s.online())
-        .map(ServiceStatus::record)
+        .map(RegisteredNode::record)
         .filter(r -> coding.setsWithShardsOn(r.node()).values().stream().anyMatch(of))
         .toList();
   }
@@ -128,7 +128,10 @@ record CodingWarnings(DirectoryView view, CodedSetsReport coding) {
   private Optional<String> sharedHosts() {
     return coding.answered().entrySet().stream()
         .flatMap(
-            e -> OsdSet.codeOf(e.getKey()).filter(code -> sharesHosts(e.getValue(), code)).stream())
+            e ->
+                ReplicaSet.codeOf(e.getKey())
+                    .filter(code -> sharesHosts(e.getValue(), code))
+                    .stream())
         .max(Comparator.comparingInt(ErasureCode::shards))
         .map(
             code ->

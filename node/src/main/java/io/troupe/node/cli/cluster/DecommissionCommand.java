@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
@@ -35,7 +35,7 @@ public sealed class DecommissionCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.admin().status());
+      ClusterView view = troupe.await(troupe.admin().clusterView());
       NodeId node = PartitionArgument.resolveLostNode(view, name);
       troupe.awaitWithRetry(() -> troupe.admin().giveUpNode(node));
       System.out.println("node " + node + " is " + outcome());

@@ -1,6 +1,6 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -50,7 +50,7 @@ abstract class DirMembershipChangeCommand extends AbstractMembershipChangeComman
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.move(view, node);
     }
   }
@@ -61,7 +61,7 @@ abstract class DirMembershipChangeCommand extends AbstractMembershipChangeComman
       mixinStandardHelpOptions = true)
   static final class Add extends SingleNodeCommand {
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.add(view, node);
     }
   }
@@ -74,7 +74,7 @@ abstract class DirMembershipChangeCommand extends AbstractMembershipChangeComman
       mixinStandardHelpOptions = true)
   static final class Remove extends SingleNodeCommand {
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.remove(view, node);
     }
   }
@@ -100,7 +100,7 @@ abstract class DirMembershipChangeCommand extends AbstractMembershipChangeComman
     private String replacement = "";
 
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.replace(view, old, replacement);
     }
   }

@@ -1,10 +1,10 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import java.util.ArrayList;
@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /** A table of the DIR's members, and of the nodes with role dir that wait to become members. */
-record DirServiceMemberReport(DirectoryView view, GroupMembershipStatus membership) {
+record DirServiceMemberReport(ClusterView view, GroupMembershipStatus membership) {
   static DirServiceMemberReport of(CliConnection troupe) throws InterruptedException {
     KeepersStatus status = troupe.awaitWithRetry(troupe.admin()::keepers);
     return new DirServiceMemberReport(
-        troupe.awaitWithRetry(troupe.admin()::status),
+        troupe.awaitWithRetry(troupe.admin()::clusterView),
         GroupMembershipStatus.of(status.keepers(), Optional.of(status.master()), status.members()));
   }
 
@@ -48,10 +48,10 @@ record DirServiceMemberReport(DirectoryView view, GroupMembershipStatus membersh
   }
 
   private String line(NodeId node, String role, String progress) {
-    Optional<ServiceStatus> service = view.service(node);
+    Optional<RegisteredNode> service = view.service(node);
     return line(
         node.toString(),
-        service.filter(ServiceStatus::online).isPresent() ? "online" : "offline",
+        service.filter(RegisteredNode::online).isPresent() ? "online" : "offline",
         service.map(s -> s.record().address()).orElse("-"),
         role,
         progress);

@@ -1,12 +1,12 @@
 package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.node.cli.output.Pluralizer;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ public final class FaultToleranceSummary {
   private FaultToleranceSummary() {}
 
   /** Returns the summary of a volume without an erasure code. */
-  public static String of(VolumeRecord volume, DirectoryView view) {
+  public static String of(RegisteredVolume volume, ClusterView view) {
     return of(volume, new Redundancy(volume.policy().replicas()), view);
   }
 
@@ -26,11 +26,11 @@ public final class FaultToleranceSummary {
    * Returns a one-line summary. Data, metadata and the DIR each need a majority, so the smallest
    * group decides.
    */
-  public static String of(VolumeRecord volume, Redundancy redundancy, DirectoryView view) {
+  public static String of(RegisteredVolume volume, Redundancy redundancy, ClusterView view) {
     int data = redundancy.copies();
     int metadata = volume.partitions().getFirst().members().size();
     int dir = view.keepers().map(group -> group.members().size()).orElse(1);
-    List<OsdSet> sets =
+    List<ReplicaSet> sets =
         view.sets().stream().filter(s -> s.redundancy().equals(redundancy)).toList();
     boolean hasWitness = !sets.isEmpty() && sets.stream().allMatch(s -> s.witness().isPresent());
     int voters = Math.min(hasWitness ? data + 1 : data, metadata);
@@ -69,7 +69,7 @@ public final class FaultToleranceSummary {
   }
 
   private static String caveat(
-      List<PartitionRecord> groups, Redundancy redundancy, DirectoryView view) {
+      List<PartitionRecord> groups, Redundancy redundancy, ClusterView view) {
     long offline =
         groups.stream()
             .flatMap(g -> g.wanted().stream())
@@ -79,13 +79,13 @@ public final class FaultToleranceSummary {
     return (offline > 0 ? ", counting the " + offline + " already offline" : "")
         + (shardsShareHosts(redundancy, view)
                 || groups.stream()
-                    .anyMatch(g -> ReplicaSetHealth.shares(view, g, ServiceRecord::host))
+                    .anyMatch(g -> ReplicaSetHealth.shares(view, g, NodeRegistration::host))
             ? ", but some nodes share a host and can fail together"
             : "");
   }
 
   /** A stripe has each shard on another host if there are enough hosts. */
-  private static boolean shardsShareHosts(Redundancy redundancy, DirectoryView view) {
+  private static boolean shardsShareHosts(Redundancy redundancy, ClusterView view) {
     long hosts =
         view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
@@ -96,7 +96,7 @@ public final class FaultToleranceSummary {
   }
 
   /** Users who ask for a second replica expect to survive the loss of one. */
-  public static Optional<String> warning(int replicas, DirectoryView view) {
+  public static Optional<String> warning(int replicas, ClusterView view) {
     return witnessRemedy(view)
         .filter(remedy -> replicas == 2)
         .map(
@@ -104,7 +104,7 @@ public final class FaultToleranceSummary {
   }
 
   /** Returns what the operator must do before the DIR can assign witnesses, if anything. */
-  static Optional<String> witnessRemedy(DirectoryView view) {
+  static Optional<String> witnessRemedy(ClusterView view) {
     if (view.online(Role.OSD).stream().filter(s -> !s.drains()).count() < 3) {
       return Optional.of("start a third node with role osd");
     }

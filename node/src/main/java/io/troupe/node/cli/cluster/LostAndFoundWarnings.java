@@ -1,7 +1,8 @@
 package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -29,7 +30,7 @@ final class LostAndFoundWarnings {
   /** For all questions together. Then directories are named by their inode numbers. */
   private static final Duration TIME_LIMIT = Duration.ofSeconds(5);
 
-  private record Partition(VolumeRecord volume, PartitionId id) {}
+  private record Partition(RegisteredVolume volume, PartitionId id) {}
 
   private final CliConnection troupe;
   private final Deadline deadline = Deadline.after(TIME_LIMIT);
@@ -41,7 +42,7 @@ final class LostAndFoundWarnings {
   }
 
   /** Skips the partitions that lack a majority, which have a warning of their own. */
-  static List<String> fetch(CliConnection troupe, DirectoryView view) throws InterruptedException {
+  static List<String> fetch(CliConnection troupe, ClusterView view) throws InterruptedException {
     if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(view)) {
       return List.of();
     }
@@ -64,7 +65,7 @@ final class LostAndFoundWarnings {
     return warnings.lines;
   }
 
-  private static boolean hasMajority(DirectoryView view, Partition p) {
+  private static boolean hasMajority(ClusterView view, Partition p) {
     List<NodeId> members = p.volume().partitions().get(p.id().number()).members();
     return 2 * members.stream().filter(view::isOnline).count() > members.size();
   }
@@ -87,7 +88,7 @@ final class LostAndFoundWarnings {
     }
   }
 
-  private String describe(VolumeRecord volume, LostAndFoundDirectory directory)
+  private String describe(RegisteredVolume volume, LostAndFoundDirectory directory)
       throws InterruptedException {
     String place =
         new InodePathResolver(this::findName, volume).pathOf(directory.inode())

@@ -2,7 +2,7 @@ package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.errors.Done;
 import io.troupe.node.cli.connection.CliConnection;
@@ -69,7 +69,7 @@ public final class NodeReplaceCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     Config config = Objects.requireNonNull(parent).common().load(ConfigFactory.empty());
     try (CliConnection troupe = CliConnection.connect(cluster, config)) {
-      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
+      ClusterView view = troupe.awaitWithRetry(troupe.admin()::clusterView);
       NodeReplacementStatus start =
           new NodeReplacementStatus(
               view,
@@ -87,7 +87,9 @@ public final class NodeReplaceCommand implements Callable<Integer> {
           () -> {
             NodeReplacementStatus now =
                 new NodeReplacementStatus(
-                    troupe.awaitWithRetry(troupe.admin()::status), start.old(), start.successor());
+                    troupe.awaitWithRetry(troupe.admin()::clusterView),
+                    start.old(),
+                    start.successor());
             latest.set(now);
             CodedSetsReport coding = CodedSetsReport.fetch(troupe, now.view());
             shards.set(coding);

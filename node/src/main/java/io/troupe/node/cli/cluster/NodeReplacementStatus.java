@@ -1,10 +1,10 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * The state of replacing a lost node. It is derived from the cluster alone, so an interrupted
  * replacement can be resumed. Pure.
  */
-record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
+record NodeReplacementStatus(ClusterView view, NodeId old, NodeId successor) {
   /** Returns why the replacement cannot start and what to do, or empty if it can start. */
   Optional<String> refusalReason() {
     if (view.isOnline(old)) {
@@ -165,7 +165,7 @@ record NodeReplacementStatus(DirectoryView view, NodeId old, NodeId successor) {
         + (view.isOnline(successor) ? "" : "; waiting for offline node " + name(successor));
   }
 
-  private ServiceRecord record(NodeId node) {
+  private NodeRegistration record(NodeId node) {
     return view.service(node).orElseThrow().record();
   }
 

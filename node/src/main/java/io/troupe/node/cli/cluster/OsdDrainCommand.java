@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.output.CommandFailedException;
@@ -28,12 +28,12 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
   private long startNanos;
 
   @Override
-  NodeId resolveNode(DirectoryView view, String nodeName) {
+  NodeId resolveNode(ClusterView view, String nodeName) {
     return PartitionArgument.resolveRunningNode(view, nodeName);
   }
 
   @Override
-  void submit(CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
+  void submit(CliConnection troupe, ClusterView view, NodeId node) throws InterruptedException {
     troupe.awaitWithRetry(() -> troupe.client().drainOsd(node, true));
     startNanos = System.nanoTime();
     System.err.println("OSD " + node + " drains; troupe osd undrain cancels this");
@@ -42,13 +42,13 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
   @Override
   boolean isDone(OsdEvacuationStatus now) {
     return now.isDone()
-        && (now.osd().flatMap(ServiceRecord::filesOnlyHere).isPresent()
+        && (now.osd().flatMap(NodeRegistration::filesOnlyHere).isPresent()
             ? hasNoPendingMigrations(now.osd().orElseThrow())
             : System.nanoTime() - startNanos > FILE_COUNT_TIMEOUT.toNanos());
   }
 
   /** Whether no further files will be migrated off the OSD. */
-  static boolean hasNoPendingMigrations(ServiceRecord osd) {
+  static boolean hasNoPendingMigrations(NodeRegistration osd) {
     return OsdTableRow.reportsNoFiles(osd) || osd.stays().isPresent();
   }
 
@@ -96,7 +96,7 @@ final class OsdDrainCommand extends AbstractOsdEvacuationCommand {
     String files = files(now).orElse("unreplicated files");
     String reason =
         now.osd()
-            .flatMap(ServiceRecord::stays)
+            .flatMap(NodeRegistration::stays)
             .orElse("it runs an older release that cannot migrate files");
     return Optional.of(
         "OSD %s is not empty: %s remain on it: %s".formatted(now.node(), files, reason));

@@ -1,12 +1,12 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.Pluralizer;
 import java.util.LinkedHashMap;
@@ -22,18 +22,18 @@ import java.util.stream.Collectors;
  * @param reports the reports of the sets' masters
  */
 record OsdEvacuationStatus(
-    DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
+    ClusterView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
   private static final String OFFLINE =
       "it is offline: other OSDs replace it after troupe.osd.replace-after, or"
           + " immediately after troupe osd remove";
 
-  List<OsdSet> remainingSets() {
+  List<ReplicaSet> remainingSets() {
     return view.setsOf(node);
   }
 
   /** Returns the OSD's registration at the DIR. */
-  Optional<ServiceRecord> osd() {
-    return view.service(node).map(ServiceStatus::record);
+  Optional<NodeRegistration> osd() {
+    return view.service(node).map(RegisteredNode::record);
   }
 
   /** Whether the OSD has left all replica sets, and is known to hold no shards. */
@@ -47,7 +47,7 @@ record OsdEvacuationStatus(
   }
 
   String text() {
-    List<OsdSet> left = remainingSets();
+    List<ReplicaSet> left = remainingSets();
     Optional<String> shards = coding.remainingOn(node);
     return left.isEmpty()
         ? shards
@@ -79,7 +79,7 @@ record OsdEvacuationStatus(
     return all;
   }
 
-  private String describeActivity(List<OsdSet> left) {
+  private String describeActivity(List<ReplicaSet> left) {
     String copied =
         left.stream()
             .filter(s -> !s.keepers().wanted().contains(node))
@@ -108,10 +108,10 @@ record OsdEvacuationStatus(
   }
 
   /** Describes the OSD that is joining a set, and its progress. */
-  private String describeBackfill(OsdSet set) {
+  private String describeBackfill(ReplicaSet set) {
     List<MemberStatus> members =
         reports.stream()
-            .filter(p -> OsdSet.ofLog(p.partition()) == set.number())
+            .filter(p -> ReplicaSet.ofLog(p.partition()) == set.number())
             .flatMap(p -> p.members().stream())
             .toList();
     return set.keepers().wanted().stream()
@@ -134,7 +134,7 @@ record OsdEvacuationStatus(
         .orElse("set %d has its new replica and is removing the old one".formatted(set.number()));
   }
 
-  private boolean canMove(OsdSet set) {
+  private boolean canMove(ReplicaSet set) {
     return view.online(Role.OSD).stream()
         .anyMatch(
             s ->

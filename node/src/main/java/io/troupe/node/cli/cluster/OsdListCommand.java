@@ -2,8 +2,8 @@ package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.UsableSpace;
 import io.troupe.actors.fs.Redundancy;
@@ -46,7 +46,7 @@ final class OsdListCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connectAdmin(
             cluster, OsdAdminCommand.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.admin().status());
+      ClusterView view = troupe.await(troupe.admin().clusterView());
       CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
       List<OsdTableRow> rows =
           OsdTableRow.of(view, troupe.await(troupe.admin().partitions()), coding);
@@ -79,7 +79,7 @@ final class OsdListCommand implements Callable<Integer> {
   }
 
   /** Relates the raw space of the table to the file data that fits with each code. */
-  static String freeSpace(DirectoryView view) {
+  static String freeSpace(ClusterView view) {
     List<Long> free =
         view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
@@ -89,7 +89,7 @@ final class OsdListCommand implements Callable<Integer> {
         + ByteSize.format(free.stream().mapToLong(bytes -> bytes).sum())
         + " raw"
         + view.sets().stream()
-            .map(OsdSet::redundancy)
+            .map(ReplicaSet::redundancy)
             .distinct()
             .sorted(Comparator.comparingInt(Redundancy::number))
             .map(r -> ", %s usable with %s".formatted(ByteSize.format(UsableSpace.of(r, free)), r))

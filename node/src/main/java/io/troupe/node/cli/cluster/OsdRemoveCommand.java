@@ -1,10 +1,10 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.time.Deadline;
@@ -32,13 +32,13 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(30);
 
   @Override
-  NodeId resolveNode(DirectoryView view, String nodeName) {
+  NodeId resolveNode(ClusterView view, String nodeName) {
     return PartitionArgument.resolveLeavingOsd(view, nodeName);
   }
 
   @Override
-  void submit(CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
-    DirectoryView now = awaitOffline(troupe, view, node);
+  void submit(CliConnection troupe, ClusterView view, NodeId node) throws InterruptedException {
+    ClusterView now = awaitOffline(troupe, view, node);
     refusalReason(now, awaitFailover(troupe, now, node), awaitShardReports(troupe, now), node)
         .ifPresent(
             reason -> {
@@ -50,20 +50,20 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
   /**
    * Waits for the node to go offline, because the DIR notices a stop or crash only after a delay.
    */
-  private static DirectoryView awaitOffline(CliConnection troupe, DirectoryView view, NodeId node)
+  private static ClusterView awaitOffline(CliConnection troupe, ClusterView view, NodeId node)
       throws InterruptedException {
-    DirectoryView now = view;
+    ClusterView now = view;
     Deadline deadline = Deadline.after(OFFLINE_TIMEOUT);
     while (now.isOnline(node) && !deadline.hasExpired()) {
       TimeUnit.MILLISECONDS.sleep(500);
-      now = troupe.awaitWithRetry(troupe.client()::status);
+      now = troupe.awaitWithRetry(troupe.client()::clusterView);
     }
     return now;
   }
 
   /** Returns the masters' reports once failover has finished or timed out. */
   private static List<PartitionStatus> awaitFailover(
-      CliConnection troupe, DirectoryView view, NodeId node) throws InterruptedException {
+      CliConnection troupe, ClusterView view, NodeId node) throws InterruptedException {
     Deadline deadline = Deadline.after(FAILOVER_TIMEOUT);
     List<PartitionStatus> reports = troupe.awaitWithRetry(troupe.client()::partitions);
     while (isFailingOver(view, reports, node) && !deadline.hasExpired()) {
@@ -77,7 +77,7 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
    * Returns the state of the shards once every coded set with a quorum has answered, or failover
    * has timed out.
    */
-  private static CodedSetsReport awaitShardReports(CliConnection troupe, DirectoryView view)
+  private static CodedSetsReport awaitShardReports(CliConnection troupe, ClusterView view)
       throws InterruptedException {
     Deadline deadline = Deadline.after(FAILOVER_TIMEOUT);
     CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
@@ -93,7 +93,7 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
    * Whether the OSD is offline and its sets have a quorum, but have not yet reported another
    * complete replica.
    */
-  static boolean isFailingOver(DirectoryView view, List<PartitionStatus> reports, NodeId node) {
+  static boolean isFailingOver(ClusterView view, List<PartitionStatus> reports, NodeId node) {
     return view.service(node).filter(s -> !s.online() && !s.record().isGivenUp()).isPresent()
         && ReplicaSetHealth.of(view, reports).unavailableSetsOf(node) == 0
         && setsDependingOn(view, reports, node) > 0;
@@ -106,8 +106,8 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
 
   /** Returns why the OSD cannot be removed and what to do, or empty if it can. */
   static Optional<String> refusalReason(
-      DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
-    ServiceStatus status = view.service(node).orElseThrow();
+      ClusterView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
+    RegisteredNode status = view.service(node).orElseThrow();
     if (status.record().isGivenUp()) {
       return Optional.empty(); // a repeated command shows the progress
     }
@@ -178,15 +178,15 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
    * Detects a reused address, so that repeating the command for the old OSD does not lead the
    * operator to drain its replacement.
    */
-  private static boolean reusesDecommissionedAddress(DirectoryView view, ServiceStatus status) {
+  private static boolean reusesDecommissionedAddress(ClusterView view, RegisteredNode status) {
     return view.services().stream()
-        .map(ServiceStatus::record)
+        .map(RegisteredNode::record)
         .anyMatch(r -> r.isGivenUp() && r.address().equals(status.record().address()));
   }
 
   /** Counts the sets of which no other OSD is known to have a complete replica. */
   private static long setsDependingOn(
-      DirectoryView view, List<PartitionStatus> reports, NodeId node) {
+      ClusterView view, List<PartitionStatus> reports, NodeId node) {
     return view.setsOf(node).stream()
         .filter(s -> !hasOtherCompleteReplica(s, reports, node))
         .count();
@@ -194,9 +194,9 @@ final class OsdRemoveCommand extends AbstractOsdEvacuationCommand {
 
   /** Whether the set has both a master and a complete replica on OSDs other than the given one. */
   private static boolean hasOtherCompleteReplica(
-      OsdSet set, List<PartitionStatus> reports, NodeId node) {
+      ReplicaSet set, List<PartitionStatus> reports, NodeId node) {
     return reports.stream()
-        .filter(p -> OsdSet.ofLog(p.partition()) == set.number() && !p.master().equals(node))
+        .filter(p -> ReplicaSet.ofLog(p.partition()) == set.number() && !p.master().equals(node))
         .flatMap(p -> p.members().stream())
         .anyMatch(m -> m.isCompleteReplica() && !m.node().equals(node));
   }

@@ -1,11 +1,11 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
@@ -23,7 +23,7 @@ import java.util.Map;
  * @param coding the state of the shards on all OSDs
  */
 record OsdTableRow(
-    ServiceStatus status,
+    RegisteredNode status,
     long sets,
     long witnessOf,
     long masterOf,
@@ -54,7 +54,7 @@ record OsdTableRow(
   }
 
   static List<OsdTableRow> of(
-      DirectoryView view, List<PartitionStatus> reports, CodedSetsReport coding) {
+      ClusterView view, List<PartitionStatus> reports, CodedSetsReport coding) {
     return view.services().stream()
         .filter(s -> s.record().has(Role.OSD))
         .map(s -> of(view, reports, coding, s))
@@ -62,17 +62,17 @@ record OsdTableRow(
   }
 
   static OsdTableRow of(
-      DirectoryView view,
+      ClusterView view,
       List<PartitionStatus> reports,
       CodedSetsReport coding,
-      ServiceStatus status) {
+      RegisteredNode status) {
     NodeId node = status.record().node();
     return new OsdTableRow(
         status,
         view.setsOf(node).size(),
         view.sets().stream().filter(s -> s.witnesses().contains(node)).count(),
         reports.stream()
-            .filter(p -> OsdSet.ofLog(p.partition()) != 0 && p.master().equals(node))
+            .filter(p -> ReplicaSet.ofLog(p.partition()) != 0 && p.master().equals(node))
             .count(),
         storesMetadata(view, status.record()),
         coding);
@@ -82,7 +82,7 @@ record OsdTableRow(
    * Whether the node stores a partition or the DIR. An unreplicated DIR has no member list, so the
    * node's role decides.
    */
-  static boolean storesMetadata(DirectoryView view, ServiceRecord node) {
+  static boolean storesMetadata(ClusterView view, NodeRegistration node) {
     return view.keepers()
             .map(k -> k.keepers().contains(node.node()))
             .orElseGet(() -> node.has(Role.DIR))
@@ -91,7 +91,7 @@ record OsdTableRow(
             .anyMatch(p -> p.keepers().contains(node.node()));
   }
 
-  private ServiceRecord osd() {
+  private NodeRegistration osd() {
     return status.record();
   }
 
@@ -104,7 +104,7 @@ record OsdTableRow(
    * Whether the OSD has reported that it has no unreplicated files. It may still have shard files,
    * possibly ones that it cannot delete.
    */
-  static boolean reportsNoFiles(ServiceRecord osd) {
+  static boolean reportsNoFiles(NodeRegistration osd) {
     return osd.hasOnlyShards() || osd.onlyHere().filter(bytes -> bytes == 0).isPresent();
   }
 
@@ -112,7 +112,7 @@ record OsdTableRow(
    * Uses the OSD's last report. For a version that reports nothing, assumes unreplicated files if
    * any volume is unreplicated.
    */
-  static boolean mayHaveUnreplicatedFiles(DirectoryView view, ServiceRecord osd) {
+  static boolean mayHaveUnreplicatedFiles(ClusterView view, NodeRegistration osd) {
     return osd.has(Role.OSD)
         && osd.onlyHere()
             .map(bytes -> !reportsNoFiles(osd))
@@ -134,7 +134,7 @@ record OsdTableRow(
    * counted.
    */
   static String formatUnreplicated(long unreplicatedBytes) {
-    return unreplicatedBytes == 1 || unreplicatedBytes == ServiceRecord.ONLY_SHARDS
+    return unreplicatedBytes == 1 || unreplicatedBytes == NodeRegistration.ONLY_SHARDS
         ? "little"
         : ByteSize.format(unreplicatedBytes);
   }

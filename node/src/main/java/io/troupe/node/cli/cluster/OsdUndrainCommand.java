@@ -37,7 +37,7 @@ final class OsdUndrainCommand implements Callable<Integer> {
         CliConnection.connectAdmin(
             cluster, OsdAdminCommand.of(parent).load(ConfigFactory.empty()))) {
       NodeId node =
-          PartitionArgument.resolveRunningNode(troupe.await(troupe.admin().status()), name);
+          PartitionArgument.resolveRunningNode(troupe.await(troupe.admin().clusterView()), name);
       troupe.awaitWithRetry(() -> troupe.admin().drainOsd(node, false));
       System.out.println(
           json

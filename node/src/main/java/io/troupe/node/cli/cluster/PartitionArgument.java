@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
@@ -45,21 +45,21 @@ record PartitionArgument(String volume, int number, boolean isNumbered) {
    *
    * @throws CommandFailedException unless exactly one node matches
    */
-  static NodeId resolveNode(DirectoryView view, String text) {
+  static NodeId resolveNode(ClusterView view, String text) {
     return requireUnique(text, candidates(view, text));
   }
 
   /**
    * Resolves a node, preferring an online one, because a lost node may have had the same address.
    */
-  static NodeId resolveRunningNode(DirectoryView view, String text) {
-    return preferred(view, text, ServiceStatus::online);
+  static NodeId resolveRunningNode(ClusterView view, String text) {
+    return preferred(view, text, RegisteredNode::online);
   }
 
   /**
    * Resolves a node, preferring an offline one, because its replacement may have the same address.
    */
-  static NodeId resolveLostNode(DirectoryView view, String text) {
+  static NodeId resolveLostNode(ClusterView view, String text) {
     return preferred(view, text, s -> !s.online());
   }
 
@@ -67,8 +67,8 @@ record PartitionArgument(String volume, int number, boolean isNumbered) {
    * Resolves an OSD to remove. Prefers a decommissioned OSD that is still in replica sets to the
    * node now at its address, so that a repeated command refers to the same OSD.
    */
-  static NodeId resolveLeavingOsd(DirectoryView view, String text) {
-    List<ServiceStatus> left =
+  static NodeId resolveLeavingOsd(ClusterView view, String text) {
+    List<RegisteredNode> left =
         allMatches(view, text).stream()
             .filter(s -> s.record().isGivenUp() && !view.setsOf(s.record().node()).isEmpty())
             .toList();
@@ -81,11 +81,11 @@ record PartitionArgument(String volume, int number, boolean isNumbered) {
    * Resolves a lost node that may already be decommissioned and whose replacement may have its
    * address. Among several offline nodes, prefers the one that is still in a group.
    */
-  static NodeId resolveReplacedNode(DirectoryView view, String text) {
-    List<ServiceStatus> all = allMatches(view, text);
-    List<ServiceStatus> offline = all.stream().filter(s -> !s.online()).toList();
+  static NodeId resolveReplacedNode(ClusterView view, String text) {
+    List<RegisteredNode> all = allMatches(view, text);
+    List<RegisteredNode> offline = all.stream().filter(s -> !s.online()).toList();
     List<ReplicationGroupCatalogEntry> groups = ReplicationGroupCatalogEntry.all(view);
-    List<ServiceStatus> pending =
+    List<RegisteredNode> pending =
         offline.stream()
             .filter(
                 s ->
@@ -99,9 +99,9 @@ record PartitionArgument(String volume, int number, boolean isNumbered) {
   }
 
   private static NodeId preferred(
-      DirectoryView view, String text, Predicate<ServiceStatus> preferred) {
-    List<ServiceStatus> all = candidates(view, text);
-    List<ServiceStatus> better = all.stream().filter(preferred).toList();
+      ClusterView view, String text, Predicate<RegisteredNode> preferred) {
+    List<RegisteredNode> all = candidates(view, text);
+    List<RegisteredNode> better = all.stream().filter(preferred).toList();
     return requireUnique(text, better.isEmpty() ? all : better);
   }
 
@@ -109,20 +109,20 @@ record PartitionArgument(String volume, int number, boolean isNumbered) {
    * Returns the matching nodes. Decommissioned nodes, which may still be members, are returned only
    * if no other node matches.
    */
-  private static List<ServiceStatus> candidates(DirectoryView view, String text) {
-    List<ServiceStatus> all = allMatches(view, text);
-    List<ServiceStatus> active = all.stream().filter(s -> !s.record().isGivenUp()).toList();
+  private static List<RegisteredNode> candidates(ClusterView view, String text) {
+    List<RegisteredNode> all = allMatches(view, text);
+    List<RegisteredNode> active = all.stream().filter(s -> !s.record().isGivenUp()).toList();
     return active.isEmpty() ? all : active;
   }
 
-  private static List<ServiceStatus> allMatches(DirectoryView view, String text) {
+  private static List<RegisteredNode> allMatches(ClusterView view, String text) {
     return view.services().stream()
         .filter(
             s -> s.record().node().toString().startsWith(text) || s.record().address().equals(text))
         .toList();
   }
 
-  private static NodeId requireUnique(String text, List<ServiceStatus> found) {
+  private static NodeId requireUnique(String text, List<RegisteredNode> found) {
     if (found.size() != 1) {
       throw new CommandFailedException(
           found.isEmpty()

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.output.CommandFailedException;
@@ -37,7 +37,7 @@ final class PartitionListCommand implements Callable<Integer> {
     try (CliConnection troupe =
         CliConnection.connectAdmin(
             cluster, PartitionAdminCommand.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.admin().status());
+      ClusterView view = troupe.await(troupe.admin().clusterView());
       if (volume != null && view.volume(volume).isEmpty()) {
         throw new CommandFailedException("no volume " + volume + "; troupe lsvol lists them");
       }

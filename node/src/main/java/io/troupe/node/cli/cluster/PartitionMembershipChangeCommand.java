@@ -1,8 +1,8 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionChange;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -60,7 +60,7 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
   State fetchState(CliConnection troupe) throws InterruptedException {
     List<PartitionTableRow> rows =
         PartitionTableRow.of(
-                troupe.awaitWithRetry(troupe.client()::status),
+                troupe.awaitWithRetry(troupe.client()::clusterView),
                 troupe.awaitWithRetry(troupe.client()::partitions))
             .stream()
             .filter(r -> affectedPartitions().contains(r.name()))
@@ -89,7 +89,7 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
       mixinStandardHelpOptions = true)
   static final class Move extends SingleNodeCommand {
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.move(view, node);
     }
   }
@@ -100,7 +100,7 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
       mixinStandardHelpOptions = true)
   static final class Add extends SingleNodeCommand {
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.add(view, node);
     }
   }
@@ -113,7 +113,7 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
       mixinStandardHelpOptions = true)
   static final class Remove extends SingleNodeCommand {
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       return RequestedMembershipChange.remove(view, node);
     }
   }
@@ -146,7 +146,7 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
     }
 
     @Override
-    RequestedMembershipChange requestedChange(DirectoryView view) {
+    RequestedMembershipChange requestedChange(ClusterView view) {
       affectedPartitions =
           partitionArgument().isNumbered()
               ? super.affectedPartitions()
@@ -158,9 +158,9 @@ abstract class PartitionMembershipChangeCommand extends AbstractMembershipChange
      * Returns all partitions of the volume that the node belongs to, because each needs the lost
      * node replaced.
      */
-    private List<PartitionArgument> partitionsOf(NodeId node, DirectoryView view) {
+    private List<PartitionArgument> partitionsOf(NodeId node, ClusterView view) {
       String name = partitionArgument().volume();
-      VolumeRecord volume =
+      RegisteredVolume volume =
           view.volume(name).orElseThrow(() -> new CommandFailedException("no volume " + name));
       List<PartitionArgument> hosted =
           IntStream.range(0, volume.partitions().size())

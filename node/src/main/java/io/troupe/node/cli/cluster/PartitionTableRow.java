@@ -1,9 +1,9 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.id.PartitionId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -13,13 +13,13 @@ import java.util.Optional;
 
 /** A partition and its members, as shown by {@code troupe partition list}. */
 record PartitionTableRow(
-    PartitionArgument name, GroupMembershipStatus membership, DirectoryView view) {
+    PartitionArgument name, GroupMembershipStatus membership, ClusterView view) {
   static final String HEADER =
       "%-24s %-36s  %-7s  %-7s %6s%n".formatted("PARTITION", "NODE", "STATUS", "ROLE", "HAS");
 
-  static List<PartitionTableRow> of(DirectoryView view, List<PartitionStatus> reports) {
+  static List<PartitionTableRow> of(ClusterView view, List<PartitionStatus> reports) {
     List<PartitionTableRow> rows = new ArrayList<>();
-    for (VolumeRecord volume : view.volumes()) {
+    for (RegisteredVolume volume : view.volumes()) {
       for (PartitionId id : volume.partitionIds()) {
         Optional<PartitionStatus> report =
             reports.stream().filter(s -> s.partition().equals(id)).findFirst();

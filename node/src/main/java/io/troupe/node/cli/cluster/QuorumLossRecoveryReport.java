@@ -1,6 +1,6 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.runtime.QuorumLossRecovery;
@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * @param wasRepaired see {@link QuorumLossRecovery#wasRepaired}
  */
 record QuorumLossRecoveryReport(
-    DirectoryView catalog,
+    ClusterView catalog,
     Map<NodeId, String> lost,
     List<QuorumLossRecovery.Finding> findings,
     boolean wasRepaired) {

@@ -2,8 +2,8 @@ package io.troupe.node.cli.cluster;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
@@ -82,7 +82,7 @@ public final class RecoverCommand implements Callable<Integer> {
     }
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
     try (QuorumLossRecovery survivor = QuorumLossRecovery.open(data, config)) {
-      DirectoryView catalog = catalog(survivor, config);
+      ClusterView catalog = catalog(survivor, config);
       Map<NodeId, String> lost = lost(survivor, catalog);
       if (node == null) {
         requireNoLiveDir(survivor.node(), catalog, lost.keySet());
@@ -114,7 +114,7 @@ public final class RecoverCommand implements Callable<Integer> {
     return 0;
   }
 
-  private DirectoryView catalog(QuorumLossRecovery survivor, Config config)
+  private ClusterView catalog(QuorumLossRecovery survivor, Config config)
       throws InterruptedException {
     if (node == null) {
       return survivor
@@ -128,7 +128,7 @@ public final class RecoverCommand implements Callable<Integer> {
     ClusterAddressOptions cluster = new ClusterAddressOptions();
     cluster.node = node;
     try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
-      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
+      ClusterView view = troupe.awaitWithRetry(troupe.admin()::clusterView);
       if (view.service(survivor.node()).isEmpty()) {
         throw new CommandFailedException(
             data
@@ -144,7 +144,7 @@ public final class RecoverCommand implements Callable<Integer> {
    * Refuses a possibly outdated catalog, with which a replaced member could recover a group that
    * continues elsewhere.
    */
-  private static void requireNoLiveDir(NodeId self, DirectoryView catalog, Set<NodeId> lost) {
+  private static void requireNoLiveDir(NodeId self, ClusterView catalog, Set<NodeId> lost) {
     if (catalog
         .keepers()
         .filter(k -> ForcedRecoveryVerdict.continuesWithout(self, k, lost))
@@ -156,10 +156,10 @@ public final class RecoverCommand implements Callable<Integer> {
             + " add --node with the address of a running node");
   }
 
-  private Map<NodeId, String> lost(QuorumLossRecovery survivor, DirectoryView catalog) {
+  private Map<NodeId, String> lost(QuorumLossRecovery survivor, ClusterView catalog) {
     String others =
         catalog.services().stream()
-            .map(ServiceStatus::record)
+            .map(RegisteredNode::record)
             .filter(r -> !r.node().equals(survivor.node()))
             .map(r -> r.node() + " (" + r.address() + ")")
             .collect(Collectors.joining(", "));
@@ -193,7 +193,7 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   /** A replacement that has registered at the same address does not count. */
-  private static boolean mayBeListening(DirectoryView catalog, String address) {
+  private static boolean mayBeListening(ClusterView catalog, String address) {
     if (catalog.services().stream()
         .anyMatch(s -> s.online() && s.record().address().equals(address))) {
       return false;

@@ -1,12 +1,12 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
@@ -21,18 +21,18 @@ import java.util.stream.Collectors;
 
 /** Summarizes the health of the replica sets: which replicas are missing, and the consequences. */
 final class ReplicaSetHealth {
-  private final DirectoryView view;
+  private final ClusterView view;
 
   /** The status reported by each set's master, by set number. */
   private final Map<Integer, PartitionStatus> statusBySet;
 
   /** The sets that have fewer complete replicas than configured. */
-  private final List<OsdSet> degraded;
+  private final List<ReplicaSet> degraded;
 
   private final CodedSetsReport coding;
 
   private ReplicaSetHealth(
-      DirectoryView view, Map<Integer, PartitionStatus> statusBySet, CodedSetsReport coding) {
+      ClusterView view, Map<Integer, PartitionStatus> statusBySet, CodedSetsReport coding) {
     this.coding = coding;
     this.view = view;
     this.statusBySet = statusBySet;
@@ -44,19 +44,19 @@ final class ReplicaSetHealth {
   }
 
   /** Considers the replicas only, and no shards. */
-  static ReplicaSetHealth of(DirectoryView view, List<PartitionStatus> partitions) {
+  static ReplicaSetHealth of(ClusterView view, List<PartitionStatus> partitions) {
     return of(view, partitions, CodedSetsReport.EMPTY);
   }
 
   static ReplicaSetHealth of(
-      DirectoryView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
+      ClusterView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
     return new ReplicaSetHealth(
         view,
         partitions.stream()
-            .filter(p -> OsdSet.ofLog(p.partition()) != 0)
+            .filter(p -> ReplicaSet.ofLog(p.partition()) != 0)
             .collect(
                 Collectors.toMap(
-                    p -> OsdSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)),
+                    p -> ReplicaSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)),
         coding);
   }
 
@@ -82,7 +82,7 @@ final class ReplicaSetHealth {
   }
 
   /** Counts the online replicas that are complete, using the master's report if there is one. */
-  private long completeReplicas(OsdSet set) {
+  private long completeReplicas(ReplicaSet set) {
     return view.completeReplicas(set, Optional.ofNullable(statusBySet.get(set.number())));
   }
 
@@ -91,7 +91,7 @@ final class ReplicaSetHealth {
    * or with an unreadable stripe. Includes sets that are not degraded, because two members tolerate
    * no failure.
    */
-  private List<OsdSet> endangered() {
+  private List<ReplicaSet> endangered() {
     return view.sets().stream()
         .filter(
             s ->
@@ -106,7 +106,7 @@ final class ReplicaSetHealth {
    * Summarizes the file counts reported by the sets' masters. A striped file counts in each of its
    * sets.
    */
-  private LongSummaryStatistics files(List<OsdSet> sets) {
+  private LongSummaryStatistics files(List<ReplicaSet> sets) {
     return sets.stream()
         .flatMap(
             s ->
@@ -118,7 +118,7 @@ final class ReplicaSetHealth {
   }
 
   private String nextFailureImpact() {
-    List<OsdSet> endangered = endangered();
+    List<ReplicaSet> endangered = endangered();
     if (endangered.isEmpty()) {
       return coding.unanswered().isEmpty()
           ? "each set tolerates one more OSD failure"
@@ -160,7 +160,7 @@ final class ReplicaSetHealth {
     all.put("incomplete", degraded.size());
     all.put("degraded", !degraded.isEmpty() || coding.isDegraded());
     all.put("withoutWitness", view.sets().stream().filter(view::lacksWitness).count());
-    List<OsdSet> endangered = endangered();
+    List<ReplicaSet> endangered = endangered();
     all.put("endangered", endangered.size());
     LongSummaryStatistics files = files(endangered);
     if (files.getCount() == endangered.size()) {
@@ -170,7 +170,7 @@ final class ReplicaSetHealth {
     return all;
   }
 
-  private List<MemberStatus> backfilling(OsdSet set) {
+  private List<MemberStatus> backfilling(ReplicaSet set) {
     PartitionStatus master = statusBySet.get(set.number());
     return master == null
         ? List.of()
@@ -181,7 +181,7 @@ final class ReplicaSetHealth {
   }
 
   /** A new master reports every replica at 0 %, its own too, until it has checked them. */
-  private boolean isUnchecked(OsdSet set) {
+  private boolean isUnchecked(ReplicaSet set) {
     PartitionStatus status = statusBySet.get(set.number());
     return status != null
         && status.members().stream().allMatch(m -> m.isWitness() || m.percent() == 0);
@@ -216,7 +216,7 @@ final class ReplicaSetHealth {
         : "no other OSD is available for backfill: start one";
   }
 
-  private boolean hasBackfillTarget(OsdSet set) {
+  private boolean hasBackfillTarget(ReplicaSet set) {
     return view.online(Role.OSD).stream()
         .anyMatch(s -> !s.drains() && !set.storesBlocks(s.record().node()));
   }
@@ -229,7 +229,7 @@ final class ReplicaSetHealth {
     long fullBackfillSeconds = 0;
     int known = 0;
     int waiting = 0;
-    for (OsdSet s : degraded) {
+    for (ReplicaSet s : degraded) {
       List<MemberStatus> backfilling = backfilling(s);
       waiting += backfilling.isEmpty() ? 1 : 0;
       for (MemberStatus m : backfilling) {
@@ -240,7 +240,7 @@ final class ReplicaSetHealth {
         }
       }
     }
-    int concurrency = OsdSet.healedAtOnce(view.online(Role.OSD).size());
+    int concurrency = ReplicaSet.healedAtOnce(view.online(Role.OSD).size());
     return known == 0
         ? Optional.empty()
         : Optional.of(
@@ -268,14 +268,14 @@ final class ReplicaSetHealth {
   /** Warns about replicas that share a host or zone. */
   Optional<String> sharedFailureDomainWarning() {
     long hosts =
-        view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::host)).count();
+        view.sets().stream().filter(s -> shares(view, s.keepers(), NodeRegistration::host)).count();
     if (hosts > 0) {
       return Optional.of(
           "replicas share a host in %d of %d replica sets: start OSDs on other hosts"
               .formatted(hosts, view.sets().size()));
     }
     long zones =
-        view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::zone)).count();
+        view.sets().stream().filter(s -> shares(view, s.keepers(), NodeRegistration::zone)).count();
     return zones == 0
         ? Optional.empty()
         : Optional.of(
@@ -284,7 +284,7 @@ final class ReplicaSetHealth {
   }
 
   static boolean shares(
-      DirectoryView view, PartitionRecord group, Function<ServiceRecord, String> place) {
+      ClusterView view, PartitionRecord group, Function<NodeRegistration, String> place) {
     List<String> places =
         group.wanted().stream()
             .flatMap(n -> view.service(n).stream())

@@ -1,6 +1,6 @@
 package io.troupe.node.cli.cluster;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.id.NodeId;
 import java.util.function.Predicate;
@@ -11,25 +11,25 @@ import java.util.function.Predicate;
  */
 record RequestedMembershipChange(
     PartitionChange change, Predicate<GroupMembershipStatus> isApplied) {
-  static RequestedMembershipChange move(DirectoryView view, String node) {
+  static RequestedMembershipChange move(ClusterView view, String node) {
     NodeId to = PartitionArgument.resolveRunningNode(view, node);
     return new RequestedMembershipChange(
         new PartitionChange.MoveMaster(to), now -> now.master().filter(to::equals).isPresent());
   }
 
-  static RequestedMembershipChange add(DirectoryView view, String node) {
+  static RequestedMembershipChange add(ClusterView view, String node) {
     return new RequestedMembershipChange(
         new PartitionChange.Add(PartitionArgument.resolveRunningNode(view, node)),
         GroupMembershipStatus::isComplete);
   }
 
-  static RequestedMembershipChange remove(DirectoryView view, String node) {
+  static RequestedMembershipChange remove(ClusterView view, String node) {
     return new RequestedMembershipChange(
         new PartitionChange.Remove(PartitionArgument.resolveNode(view, node)),
         GroupMembershipStatus::isComplete);
   }
 
-  static RequestedMembershipChange replace(DirectoryView view, String old, String replacement) {
+  static RequestedMembershipChange replace(ClusterView view, String old, String replacement) {
     return new RequestedMembershipChange(
         new PartitionChange.Replace(
             PartitionArgument.resolveLostNode(view, old),

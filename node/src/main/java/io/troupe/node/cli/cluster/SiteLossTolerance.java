@@ -1,12 +1,12 @@
 package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumePolicyNames;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public record SiteLossTolerance(SortedMap<String, List<String>> stoppedParts) {
    * @param redundancy that of its new files
    */
   public static SiteLossTolerance of(
-      DirectoryView view, ClusterPolicies policies, VolumeRecord volume, Redundancy redundancy) {
+      ClusterView view, ClusterPolicies policies, RegisteredVolume volume, Redundancy redundancy) {
     SortedMap<String, List<String>> stopped = new TreeMap<>();
     for (String site : policies.siteNames()) {
       Predicate<NodeId> remains = node -> !policies.siteOf(node).equals(site);
@@ -54,9 +54,9 @@ public record SiteLossTolerance(SortedMap<String, List<String>> stoppedParts) {
   }
 
   private static boolean keepsData(
-      DirectoryView view,
+      ClusterView view,
       ClusterPolicies policies,
-      VolumeRecord volume,
+      RegisteredVolume volume,
       Redundancy redundancy,
       String site) {
     VolumePolicyNames names = policies.volume(volume.id());
@@ -64,7 +64,7 @@ public record SiteLossTolerance(SortedMap<String, List<String>> stoppedParts) {
     List<NodeId> excluded = policies.excludedOsds(view, volume.id());
     long osds =
         view.services().stream()
-            .map(ServiceStatus::record)
+            .map(RegisteredNode::record)
             .filter(
                 s ->
                     s.has(Role.OSD)

@@ -1,13 +1,14 @@
 package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NetworkDistance;
-import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.directory.VolumeRecord;
@@ -38,7 +39,7 @@ import java.util.stream.Stream;
  * @param rootRedundancies of the volumes whose root directory has answered
  */
 record SiteReport(
-    DirectoryView view,
+    ClusterView view,
     ClusterPolicies policies,
     SiteDistances distances,
     List<PartitionStatus> partitions,
@@ -50,7 +51,7 @@ record SiteReport(
 
   static SiteReport fetch(
       CliConnection troupe,
-      DirectoryView view,
+      ClusterView view,
       ClusterPolicies policies,
       List<PartitionStatus> partitions)
       throws InterruptedException {
@@ -67,7 +68,7 @@ record SiteReport(
                 v ->
                     troupe
                         .admin()
-                        .rootRedundancy(v)
+                        .rootRedundancy(v.toPublic())
                         .thenAccept(root -> roots.put(v.id(), root))
                         .toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
@@ -79,7 +80,7 @@ record SiteReport(
     return new SiteReport(view, policies, distances, partitions, Map.copyOf(roots));
   }
 
-  private static Stream<VolumeRecord> active(DirectoryView view) {
+  private static Stream<RegisteredVolume> active(ClusterView view) {
     return view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE);
   }
 
@@ -129,13 +130,13 @@ record SiteReport(
         .toList();
   }
 
-  Map<String, Object> json(ServiceStatus node) {
+  Map<String, Object> json(RegisteredNode node) {
     Map<String, Object> all = new LinkedHashMap<>(JsonOutput.service(node));
     all.put("site", policies.siteOf(node.record().node()));
     return all;
   }
 
-  Map<String, Object> json(VolumeRecord volume) {
+  Map<String, Object> json(RegisteredVolume volume) {
     Map<String, Object> all = new LinkedHashMap<>(JsonOutput.volume(volume));
     all.put("sites", sitesOf(volume).names());
     all.put("survivesLossOfSites", tolerance(volume).survived());
@@ -152,7 +153,7 @@ record SiteReport(
                 lines.add(
                     "site %s is offline: check the link to it; volumes that name it get its copies back when it returns, or elsewhere once you decommission its nodes"
                         .formatted(site)));
-    List<ServiceStatus> unsited =
+    List<RegisteredNode> unsited =
         nodes("").stream()
             .filter(s -> s.record().has(Role.OSD) || s.record().has(Role.MRC))
             .toList();
@@ -166,14 +167,14 @@ record SiteReport(
     return lines;
   }
 
-  private void warnAbout(VolumeRecord volume, List<String> lines) {
+  private void warnAbout(RegisteredVolume volume, List<String> lines) {
     SiteList sites = sitesOf(volume);
     String placement = policies.volume(volume.id()).placement();
-    List<OsdSet> sets =
+    List<ReplicaSet> sets =
         view.sets().stream()
             .filter(set -> policies.placementOfSet(set.number()).equals(placement))
             .toList();
-    String lackData = vacancies(sites, sets.stream().map(OsdSet::replicas));
+    String lackData = vacancies(sites, sets.stream().map(ReplicaSet::replicas));
     if (!lackData.isEmpty()) {
       lines.add(
           "volume %s lacks copies of data in site %s: they move there once it has enough OSDs with free space"
@@ -188,7 +189,8 @@ record SiteReport(
     }
     Set<PartitionId> groups =
         Stream.concat(
-                volume.partitionIds().stream(), sets.stream().map(set -> OsdSet.log(set.number())))
+                volume.partitionIds().stream(),
+                sets.stream().map(set -> ReplicaSet.log(set.number())))
             .collect(Collectors.toSet());
     long away =
         partitions.stream()
@@ -217,11 +219,11 @@ record SiteReport(
         .collect(Collectors.joining(" and "));
   }
 
-  private SiteList sitesOf(VolumeRecord volume) {
+  private SiteList sitesOf(RegisteredVolume volume) {
     return policies.volume(volume.id()).sites();
   }
 
-  private SiteLossTolerance tolerance(VolumeRecord volume) {
+  private SiteLossTolerance tolerance(RegisteredVolume volume) {
     return SiteLossTolerance.of(
         view,
         policies,
@@ -232,14 +234,14 @@ record SiteReport(
                 policies.volume(volume.id()).defaultRedundancy(volume.policy().replicas()))));
   }
 
-  private List<ServiceStatus> nodes(String site) {
+  private List<RegisteredNode> nodes(String site) {
     return view.services().stream()
         .filter(s -> !s.record().isGivenUp() && policies.siteOf(s.record().node()).equals(site))
         .toList();
   }
 
   private long online(String site) {
-    return nodes(site).stream().filter(ServiceStatus::online).count();
+    return nodes(site).stream().filter(RegisteredNode::online).count();
   }
 
   private Map<String, Double> roundTripMillis(String site) {

@@ -3,11 +3,11 @@ package io.troupe.node.cli.cluster;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -43,7 +43,7 @@ public final class StatusCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.admin().status());
+      ClusterView view = troupe.await(troupe.admin().clusterView());
       List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
       CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
       List<String> concerns = new ArrayList<>(ClusterHealthWarnings.of(view, partitions, coding));
@@ -86,15 +86,15 @@ public final class StatusCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static void print(DirectoryView view, ClusterPolicies policies) {
+  private static void print(ClusterView view, ClusterPolicies policies) {
     String format = "%-36s  %-7s  %6s  %-21s  %-20s %10s %10s  %s";
-    List<ServiceStatus> nodes =
+    List<RegisteredNode> nodes =
         view.services().stream().filter(s -> !s.record().isGivenUp()).toList();
     List<String> lines = new ArrayList<>();
     lines.add(
         format.formatted(
             "NODE", "STATUS", "SINCE", "ADDRESS", "ROLES", "CAPACITY", "FREE", "VERSION"));
-    for (ServiceStatus s : nodes) {
+    for (RegisteredNode s : nodes) {
       lines.add(
           format.formatted(
               s.record().node(),
@@ -114,11 +114,11 @@ public final class StatusCommand implements Callable<Integer> {
         view.volumes().isEmpty()
             ? "no volumes yet: create one with troupe mkvol"
             : "volumes: "
-                + String.join(", ", view.volumes().stream().map(VolumeRecord::name).toList()));
+                + String.join(", ", view.volumes().stream().map(RegisteredVolume::name).toList()));
   }
 
   /** Returns the node's uptime or the time it has been silent, or an empty string if unknown. */
-  private static String since(ServiceStatus s) {
+  private static String since(RegisteredNode s) {
     if (!s.online()) {
       return s.silentMillis() == Long.MAX_VALUE
           ? ""

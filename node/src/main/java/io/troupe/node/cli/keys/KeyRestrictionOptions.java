@@ -2,6 +2,7 @@ package io.troupe.node.cli.keys;
 
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.UidGidMap;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
@@ -134,7 +135,7 @@ final class KeyRestrictionOptions {
    */
   private static void recordParentDirectories(CliConnection troupe, Optional<VolumeId> only)
       throws InterruptedException {
-    for (VolumeRecord v : troupe.awaitWithRetry(troupe.client()::volumes)) {
+    for (RegisteredVolume v : troupe.awaitWithRetry(troupe.client()::clusterView).volumes()) {
       if (v.state() == VolumeRecord.State.ACTIVE && only.orElse(v.id()).equals(v.id())) {
         try (TroupeVolume opened = troupe.await(troupe.client().openVolume(v.name()))) {
           opened.quotas().noteDirectories();

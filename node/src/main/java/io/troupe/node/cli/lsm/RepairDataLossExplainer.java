@@ -2,7 +2,7 @@ package io.troupe.node.cli.lsm;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import java.util.Arrays;
@@ -26,7 +26,7 @@ final class RepairDataLossExplainer {
     if (loss.indexName().startsWith("osd.")) {
       return Optional.of("the location of some files' data is lost: reading them fails with EIO");
     }
-    if (loss.indexName().startsWith(OsdSet.INDICES)) {
+    if (loss.indexName().startsWith(ReplicaSet.INDICES)) {
       return Optional.of(
           "the node fetches the index of a replica set again from the other members");
     }

@@ -2,9 +2,9 @@ package io.troupe.node.cli.output;
 
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValueFactory;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
@@ -42,7 +42,7 @@ public final class JsonOutput {
     redundancy.code().ifPresent(code -> object.put("code", code.toString()));
   }
 
-  public static Map<String, Object> volume(VolumeRecord v) {
+  public static Map<String, Object> volume(RegisteredVolume v) {
     Map<String, Object> all = new LinkedHashMap<>(baseFields(v));
     v.policy()
         .durability()
@@ -52,7 +52,7 @@ public final class JsonOutput {
     return all;
   }
 
-  private static Map<String, Object> baseFields(VolumeRecord v) {
+  private static Map<String, Object> baseFields(RegisteredVolume v) {
     return Map.of(
         "name", v.name(),
         "id", v.id().toString(),
@@ -66,7 +66,7 @@ public final class JsonOutput {
         "mrcs", v.members().stream().map(NodeId::toString).toList());
   }
 
-  public static Map<String, Object> service(ServiceStatus s) {
+  public static Map<String, Object> service(RegisteredNode s) {
     Map<String, Object> all = new LinkedHashMap<>(baseFields(s));
     all.put("damagedObjects", s.record().damagedObjects());
     s.record().storageFault().ifPresent(fault -> all.put("storageFault", fault));
@@ -81,7 +81,7 @@ public final class JsonOutput {
     return all;
   }
 
-  private static Map<String, Object> baseFields(ServiceStatus s) {
+  private static Map<String, Object> baseFields(RegisteredNode s) {
     return Map.of(
         "node", s.record().node().toString(),
         "roles", s.record().roles().stream().map(Role::label).toList(),

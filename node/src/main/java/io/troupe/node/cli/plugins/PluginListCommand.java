@@ -3,9 +3,9 @@ package io.troupe.node.cli.plugins;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.policy.PolicyStatus;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
@@ -39,13 +39,13 @@ final class PluginListCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.admin().status());
+      ClusterView view = troupe.await(troupe.admin().clusterView());
       if (!ClusterFeature.CODES_AND_POLICIES.isEnabled(view)) {
         throw new CommandFailedException(
             "nodes report their plug-ins only once all of them are upgraded; troupe status shows their versions");
       }
       ClusterPolicies policies = troupe.await(troupe.admin().policies());
-      List<ServiceStatus> nodes =
+      List<RegisteredNode> nodes =
           view.services().stream().filter(s -> !s.record().isGivenUp()).toList();
       if (json) {
         System.out.println(
@@ -62,7 +62,7 @@ final class PluginListCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static Map<String, Object> json(ServiceStatus node, NodePolicies report) {
+  private static Map<String, Object> json(RegisteredNode node, NodePolicies report) {
     return Map.of(
         "node",
         node.record().node().toString(),
@@ -76,9 +76,9 @@ final class PluginListCommand implements Callable<Integer> {
         report.plugins().stream().map(PluginTable::json).toList());
   }
 
-  private static void print(List<ServiceStatus> nodes, ClusterPolicies policies) {
+  private static void print(List<RegisteredNode> nodes, ClusterPolicies policies) {
     List<List<String>> rows = new ArrayList<>(List.of(row("NODE", PluginTable.HEADER, "STATUS")));
-    for (ServiceStatus node : nodes) {
+    for (RegisteredNode node : nodes) {
       List<PolicyStatus> plugins = policies.node(node.record().node()).plugins();
       if (plugins.isEmpty()) {
         rows.add(

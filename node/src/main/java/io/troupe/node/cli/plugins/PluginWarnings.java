@@ -1,10 +1,10 @@
 package io.troupe.node.cli.plugins;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.policy.LoadedPolicy;
 import io.troupe.actors.policy.PolicyKind;
@@ -28,7 +28,7 @@ public final class PluginWarnings {
   private PluginWarnings() {}
 
   /** Returns the faults of plug-ins, and the differences between nodes. */
-  public static List<String> of(DirectoryView view, ClusterPolicies policies) {
+  public static List<String> of(ClusterView view, ClusterPolicies policies) {
     return Stream.concat(ofFaults(view, policies).stream(), ofDifferences(view, policies).stream())
         .toList();
   }
@@ -36,10 +36,10 @@ public final class PluginWarnings {
   /**
    * Returns one line for each faulty plug-in, with the fault of the first node that reports one.
    */
-  private static List<String> ofFaults(DirectoryView view, ClusterPolicies policies) {
+  private static List<String> ofFaults(ClusterView view, ClusterPolicies policies) {
     Map<String, PolicyStatus> firstReports = new TreeMap<>();
     Map<String, List<String>> nodes = new HashMap<>();
-    for (ServiceRecord node : online(view)) {
+    for (NodeRegistration node : online(view)) {
       for (PolicyStatus plugin : policies.node(node.node()).plugins()) {
         if (plugin.fault().isPresent()) {
           String what = describe(plugin.kind(), plugin.name());
@@ -80,13 +80,13 @@ public final class PluginWarnings {
    * Returns the plug-ins that are missing on nodes that would call them, or whose code differs
    * between nodes.
    */
-  static List<String> ofDifferences(DirectoryView view, ClusterPolicies policies) {
+  static List<String> ofDifferences(ClusterView view, ClusterPolicies policies) {
     List<String> lines = new ArrayList<>();
     for (PolicyKind kind : PolicyKind.values()) {
       for (String name : names(kind, view, policies)) {
         List<String> missing = new ArrayList<>();
         Map<String, List<String>> nodesByHash = new TreeMap<>();
-        for (ServiceRecord node : online(view)) {
+        for (NodeRegistration node : online(view)) {
           Optional<PolicyStatus> loaded =
               policies.node(node.node()).plugins().stream()
                   .filter(p -> p.kind() == kind && p.name().equals(name))
@@ -123,7 +123,7 @@ public final class PluginWarnings {
   }
 
   /** Returns the names of the plug-ins that some node has loaded or some volume names. */
-  private static Set<String> names(PolicyKind kind, DirectoryView view, ClusterPolicies policies) {
+  private static Set<String> names(PolicyKind kind, ClusterView view, ClusterPolicies policies) {
     Set<String> names = new TreeSet<>();
     online(view).stream()
         .flatMap(node -> policies.node(node.node()).plugins().stream())
@@ -144,7 +144,7 @@ public final class PluginWarnings {
     return names;
   }
 
-  private static boolean calls(ServiceRecord node, PolicyKind kind) {
+  private static boolean calls(NodeRegistration node, PolicyKind kind) {
     return switch (kind) {
       case AUTHENTICATION, USER_MAPPING -> node.has(Role.DIR);
       // Any node can receive a client's requests.
@@ -166,10 +166,10 @@ public final class PluginWarnings {
     return "the " + kind.label() + " plug-in " + name;
   }
 
-  private static List<ServiceRecord> online(DirectoryView view) {
+  private static List<NodeRegistration> online(ClusterView view) {
     return view.services().stream()
         .filter(s -> s.online() && !s.record().isGivenUp())
-        .map(ServiceStatus::record)
+        .map(RegisteredNode::record)
         .toList();
   }
 }

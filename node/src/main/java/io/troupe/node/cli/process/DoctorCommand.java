@@ -3,8 +3,8 @@ package io.troupe.node.cli.process;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Build;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.fuse.mount.BlockDeviceMount;
 import io.troupe.fuse.mount.MountPointValidator;
 import io.troupe.fuse.mount.UnmountHelperRegistration;
@@ -179,10 +179,10 @@ public final class DoctorCommand implements Callable<Integer> {
     ClusterAddressOptions cluster = new ClusterAddressOptions();
     cluster.node = node;
     try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
-      DirectoryView view = troupe.await(troupe.admin().status());
+      ClusterView view = troupe.await(troupe.admin().clusterView());
       Set<String> versions = new TreeSet<>();
       view.services().stream()
-          .filter(ServiceStatus::online)
+          .filter(RegisteredNode::online)
           .map(s -> s.record().build().map(Build::version))
           .flatMap(Optional::stream)
           .forEach(versions::add);

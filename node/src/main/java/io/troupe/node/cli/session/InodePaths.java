@@ -1,6 +1,6 @@
 package io.troupe.node.cli.session;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -23,7 +23,7 @@ final class InodePaths {
   private final Deadline deadline = Deadline.after(TIME_LIMIT);
   private final Map<Long, Optional<String>> known = new HashMap<>();
 
-  InodePaths(CliConnection troupe, VolumeRecord volume) {
+  InodePaths(CliConnection troupe, RegisteredVolume volume) {
     this.troupe = troupe;
     this.resolver = new InodePathResolver(this::findName, volume);
   }

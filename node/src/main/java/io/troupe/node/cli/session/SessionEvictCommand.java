@@ -1,6 +1,6 @@
 package io.troupe.node.cli.session;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.session.ClientStatus;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -35,9 +35,9 @@ final class SessionEvictCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (CliConnection troupe = options.connect(parent)) {
-      VolumeRecord volume = options.volume(troupe);
+      RegisteredVolume volume = options.volume(troupe);
       ClientStatus client =
-          troupe.await(troupe.admin().clients(volume, false)).stream()
+          troupe.await(troupe.admin().clients(volume.toPublic(), false)).stream()
               .filter(c -> c.id().equals(id))
               .findAny()
               .orElseThrow(
@@ -45,7 +45,7 @@ final class SessionEvictCommand implements Callable<Integer> {
                       new CommandFailedException(
                           "volume %s has no client %s; troupe session list %s shows the ids"
                               .formatted(volume.name(), id, volume.name())));
-      troupe.await(troupe.admin().evictClient(volume, id));
+      troupe.await(troupe.admin().evictClient(volume.toPublic(), id));
       if (client.lockCount() > 0
           && client.silentMillis() < ClientStatus.EVICTION_NOTICE.toMillis()) {
         Thread.sleep(ClientStatus.EVICTION_NOTICE); // until then, the MRC withholds the locks

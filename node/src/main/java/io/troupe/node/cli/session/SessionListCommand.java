@@ -1,6 +1,6 @@
 package io.troupe.node.cli.session;
 
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.session.ClientStatus;
@@ -46,7 +46,7 @@ final class SessionListCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (CliConnection troupe = options.connect(parent)) {
-      VolumeRecord volume = options.volume(troupe);
+      RegisteredVolume volume = options.volume(troupe);
       List<ClientStatus> clients = new ArrayList<>(fetch(troupe, volume));
       clients.sort(Comparator.comparingInt(ClientStatus::waiters).reversed());
       InodePaths paths = new InodePaths(troupe, volume);
@@ -59,11 +59,12 @@ final class SessionListCommand implements Callable<Integer> {
     return 0;
   }
 
-  private List<ClientStatus> fetch(CliConnection troupe, VolumeRecord volume)
+  private List<ClientStatus> fetch(CliConnection troupe, RegisteredVolume volume)
       throws InterruptedException {
     Deadline deadline = Deadline.after(REPORT_WAIT);
     while (true) {
-      List<ClientStatus> clients = troupe.await(troupe.admin().clients(volume, asksForLocks));
+      List<ClientStatus> clients =
+          troupe.await(troupe.admin().clients(volume.toPublic(), asksForLocks));
       if (!asksForLocks
           || deadline.hasExpired()
           || clients.stream()

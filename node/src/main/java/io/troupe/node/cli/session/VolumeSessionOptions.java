@@ -1,7 +1,7 @@
 package io.troupe.node.cli.session;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -26,9 +26,9 @@ final class VolumeSessionOptions {
         cluster, CommonOptions.of(parent).load(ConfigFactory.empty()));
   }
 
-  VolumeRecord volume(CliConnection troupe) throws InterruptedException {
+  RegisteredVolume volume(CliConnection troupe) throws InterruptedException {
     return troupe
-        .awaitWithRetry(troupe.admin()::status)
+        .awaitWithRetry(troupe.admin()::clusterView)
         .volume(volume)
         .orElseThrow(
             () ->

@@ -1,7 +1,7 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.OsdId;
@@ -51,7 +51,7 @@ public final class CodeVolumeCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
+      ClusterView view = troupe.awaitWithRetry(troupe.admin()::clusterView);
       if (view.volume(name).filter(v -> v.state() != VolumeRecord.State.REMOVING).isEmpty()) {
         throw new CommandFailedException("no volume " + name + "; see troupe lsvol");
       }
@@ -77,15 +77,15 @@ public final class CodeVolumeCommand implements Callable<Integer> {
     }
   }
 
-  private CodedSetsReport pollUntilEnd(CliConnection troupe, DirectoryView first, CodingRun run)
+  private CodedSetsReport pollUntilEnd(CliConnection troupe, ClusterView first, CodingRun run)
       throws InterruptedException {
     try (SuspendExcludingClock clock = SuspendExcludingClock.start();
         ProgressBar bar = ProgressBar.start("coding", "file", json)) {
       long startNanos = clock.nanos();
       Progress progress = bar.progress();
-      for (DirectoryView view = first; ; view = refresh(troupe, view)) {
+      for (ClusterView view = first; ; view = refresh(troupe, view)) {
         CodedSetsReport report = CodedSetsReport.fetch(troupe, view, run::goal);
-        DirectoryView latest = view;
+        ClusterView latest = view;
         run.update(
             report,
             set -> latest.canServe(OsdId.ofSet(set)),
@@ -101,10 +101,10 @@ public final class CodeVolumeCommand implements Callable<Integer> {
   }
 
   /** Coding continues while the DIR fails over. */
-  private static DirectoryView refresh(CliConnection troupe, DirectoryView known)
+  private static ClusterView refresh(CliConnection troupe, ClusterView known)
       throws InterruptedException {
     try {
-      return troupe.awaitWithRetry(troupe.admin()::status);
+      return troupe.awaitWithRetry(troupe.admin()::clusterView);
     } catch (FsException e) {
       return known;
     }

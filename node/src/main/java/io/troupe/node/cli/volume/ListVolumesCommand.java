@@ -2,6 +2,7 @@ package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -50,9 +51,9 @@ public final class ListVolumesCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      List<VolumeRecord> volumes = troupe.await(troupe.admin().volumes());
+      List<RegisteredVolume> volumes = troupe.await(troupe.admin().clusterView()).volumes();
       Map<VolumeId, Redundancy> roots = rootRedundancies(troupe, volumes);
-      Function<VolumeRecord, Redundancy> redundancy =
+      Function<RegisteredVolume, Redundancy> redundancy =
           v -> roots.getOrDefault(v.id(), new Redundancy(v.policy().replicas()));
       Optional<ClusterPolicies> policies = policies(troupe);
       if (json) {
@@ -67,7 +68,7 @@ public final class ListVolumesCommand implements Callable<Integer> {
             String.format(
                 "%-24s %-9s %11s %5s %6s %10s  %s",
                 "VOLUME", "STATE", "OBJECT SIZE", "WIDTH", "COPIES", "PARTITIONS", "MRCS"));
-        for (VolumeRecord v : volumes) {
+        for (RegisteredVolume v : volumes) {
           lines.add(
               String.format(
                   "%-24s %-9s %11s %5d %6s %10d  %s",
@@ -123,7 +124,7 @@ public final class ListVolumesCommand implements Callable<Integer> {
   }
 
   private static Map<String, Object> json(
-      VolumeRecord volume, Redundancy redundancy, Optional<VolumePolicyNames> policies) {
+      RegisteredVolume volume, Redundancy redundancy, Optional<VolumePolicyNames> policies) {
     Map<String, Object> all = new LinkedHashMap<>(JsonOutput.volume(volume));
     JsonOutput.putRedundancy(all, redundancy);
     if (policies.isEmpty()) {
@@ -145,10 +146,10 @@ public final class ListVolumesCommand implements Callable<Integer> {
 
   /** Omits the volumes whose root directory cannot be read, so that they are still listed. */
   private static Map<VolumeId, Redundancy> rootRedundancies(
-      CliConnection troupe, List<VolumeRecord> volumes) throws InterruptedException {
+      CliConnection troupe, List<RegisteredVolume> volumes) throws InterruptedException {
     Map<VolumeId, Redundancy> replicas = new ConcurrentHashMap<>();
     Semaphore free = new Semaphore(MAX_CONCURRENT_VOLUMES);
-    for (VolumeRecord v : volumes) {
+    for (RegisteredVolume v : volumes) {
       if (v.state() != VolumeRecord.State.ACTIVE) {
         continue;
       }
@@ -156,7 +157,7 @@ public final class ListVolumesCommand implements Callable<Integer> {
       var unused =
           troupe
               .admin()
-              .rootRedundancy(v)
+              .rootRedundancy(v.toPublic())
               .whenComplete(
                   (redundancy, failure) -> {
                     if (failure == null) {

@@ -3,8 +3,8 @@ package io.troupe.node.cli.volume;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.Redundancy;
@@ -161,13 +161,17 @@ public final class MakeVolumeCommand implements Callable<Integer> {
     try (CliConnection troupe = CliConnection.connectAdmin(cluster, config)) {
       OptionalInt metadata =
           metadataReplicas != null ? OptionalInt.of(metadataReplicas) : OptionalInt.empty();
-      VolumeRecord v =
-          troupe.await(
-              code != null
-                  ? troupe
-                      .admin()
-                      .createVolume(name, policy, code, metadata, parts, policies.names())
-                  : troupe.admin().createVolume(name, policy, metadata, parts, policies.names()));
+      RegisteredVolume v =
+          troupe
+              .await(
+                  code != null
+                      ? troupe
+                          .admin()
+                          .createVolume(name, policy, code, metadata, parts, policies.names())
+                      : troupe
+                          .admin()
+                          .createVolume(name, policy, metadata, parts, policies.names()))
+              .internal();
       Redundancy redundancy =
           code != null ? Redundancy.of(code) : new Redundancy(v.policy().replicas());
       System.out.println(describe(v, redundancy));
@@ -177,7 +181,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
   }
 
   /** Describes the new volume, distinguishing metadata replicas from data replicas. */
-  static String describe(VolumeRecord v, Redundancy redundancy) {
+  static String describe(RegisteredVolume v, Redundancy redundancy) {
     return "volume %s  object size %s, width %d, %s of content, metadata in %s on %s"
         .formatted(
             v.name(),
@@ -190,10 +194,10 @@ public final class MakeVolumeCommand implements Callable<Integer> {
 
   /** The volume exists, so a DIR that fails now must not fail the command. */
   private static String faultTolerance(
-      CliConnection troupe, VolumeRecord volume, Redundancy redundancy)
+      CliConnection troupe, RegisteredVolume volume, Redundancy redundancy)
       throws InterruptedException {
     try {
-      DirectoryView view = troupe.awaitWithRetry(troupe.admin()::status);
+      ClusterView view = troupe.awaitWithRetry(troupe.admin()::clusterView);
       ClusterPolicies policies = troupe.awaitWithRetry(troupe.admin()::policies);
       return FaultToleranceSummary.of(volume, redundancy, view)
           + (policies.siteNames().size() < 2

@@ -2,7 +2,7 @@ package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.audit.AuditEntry;
-import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.volume.VolumeFeature;
@@ -67,9 +67,9 @@ public final class PrintAuditLogCommand implements Callable<Integer> {
     try (CliConnection troupe =
             CliConnection.connect(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()));
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume))) {
-      VolumeRecord record =
+      RegisteredVolume record =
           troupe
-              .awaitWithRetry(troupe.client()::status)
+              .awaitWithRetry(troupe.client()::clusterView)
               .volume(fs.volume())
               .orElseThrow(() -> new CommandFailedException("no volume " + volume));
       if (!record.policy().features().contains(VolumeFeature.AUDIT)) {

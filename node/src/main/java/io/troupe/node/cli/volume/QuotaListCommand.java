@@ -1,6 +1,7 @@
 package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -78,9 +79,9 @@ public final class QuotaListCommand implements Callable<Integer> {
       List<String> names =
           volume != null
               ? List.of(volume)
-              : troupe.awaitWithRetry(troupe.client()::volumes).stream()
+              : troupe.awaitWithRetry(troupe.client()::clusterView).volumes().stream()
                   .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
-                  .map(VolumeRecord::name)
+                  .map(RegisteredVolume::name)
                   .sorted()
                   .toList();
       for (String name : names) {

@@ -100,7 +100,7 @@ final class ReplicaTree implements AutoCloseable {
       throw new CommandFailedException(options.path + " is neither a regular file nor a directory");
     }
     SetReplicaCountCommand.requireFeature(
-        troupe.awaitWithRetry(troupe.client()::status), ClusterFeature.SITES);
+        troupe.awaitWithRetry(troupe.client()::clusterView), ClusterFeature.SITES);
     this.fs = troupe.await(troupe.client().openFileSystem(named.volume()));
     this.sites = select(options.sites, troupe.await(fs.readOnlyReplicas().sites()).orThrow());
   }

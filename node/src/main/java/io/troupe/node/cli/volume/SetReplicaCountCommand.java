@@ -2,7 +2,7 @@ package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
@@ -107,7 +107,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mount.volume()));
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(mount.volume()))) {
       Attributes top = mounted.verifyAndStat(troupe, volume);
-      DirectoryView view = troupe.awaitWithRetry(troupe.client()::status);
+      ClusterView view = troupe.awaitWithRetry(troupe.client()::clusterView);
       if (code != null) {
         requireFeature(view, ClusterFeature.CODES_AND_POLICIES);
       }
@@ -134,7 +134,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
    * Fails before any file is processed, and names the outdated nodes. A stopped mount stays
    * registered and is easily overlooked.
    */
-  public static void requireFeature(DirectoryView view, ClusterFeature needed) {
+  public static void requireFeature(ClusterView view, ClusterFeature needed) {
     if (!needed.isEnabled(view)) {
       throw new CommandFailedException(
           ("some nodes run an earlier version of Troupe: %s; upgrade them, or run troupe"

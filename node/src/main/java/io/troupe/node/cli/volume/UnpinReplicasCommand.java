@@ -58,7 +58,7 @@ public final class UnpinReplicasCommand implements Callable<Integer> {
   private static void unpinDeletedFiles(ReplicaTree tree) throws InterruptedException {
     if (tree.top.inode() == FileId.ROOT_INODE
         && ClusterFeature.SAFE_WRITE_BACK.isEnabled(
-            tree.troupe.awaitWithRetry(tree.troupe.client()::status))) {
+            tree.troupe.awaitWithRetry(tree.troupe.client()::clusterView))) {
       for (String site : tree.sites) {
         var unused =
             tree.troupe

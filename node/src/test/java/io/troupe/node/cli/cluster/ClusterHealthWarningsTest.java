@@ -3,15 +3,16 @@ package io.troupe.node.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
@@ -36,33 +37,33 @@ class ClusterHealthWarningsTest {
     return new NodeId(new UUID(0, number));
   }
 
-  private static ServiceStatus service(int number, boolean online, long free) {
-    return new ServiceStatus(
-        new ServiceRecord(
+  private static RegisteredNode service(int number, boolean online, long free) {
+    return new RegisteredNode(
+        new NodeRegistration(
             node(number), List.of(Role.MRC), "h:" + number, Optional.empty(), 1_000, free),
         online,
         0);
   }
 
   private static List<String> concerns(
-      List<ServiceStatus> services, List<PartitionRecord> partitions, PartitionStatus... served) {
+      List<RegisteredNode> services, List<PartitionRecord> partitions, PartitionStatus... served) {
     return concerns(VolumeRecord.State.ACTIVE, services, partitions, served);
   }
 
   private static List<String> concerns(
       VolumeRecord.State state,
-      List<ServiceStatus> services,
+      List<RegisteredNode> services,
       List<PartitionRecord> partitions,
       PartitionStatus... served) {
-    VolumeRecord volume =
-        new VolumeRecord(
+    RegisteredVolume volume =
+        new RegisteredVolume(
             VOLUME,
             "v",
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
             partitions,
             state);
     return ClusterHealthWarnings.of(
-        new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)), List.of(served));
+        new ClusterView(new ViewVersion(1, 1), services, List.of(volume)), List.of(served));
   }
 
   @Test
@@ -103,7 +104,7 @@ class ClusterHealthWarningsTest {
   @ParameterizedTest
   @EnumSource(names = {"CREATING", "REMOVING"})
   void anInactiveVolumeNeedsNoReplacementOrRecovery(VolumeRecord.State state) {
-    List<ServiceStatus> services = List.of(service(1, true, 500), service(2, false, 500));
+    List<RegisteredNode> services = List.of(service(1, true, 500), service(2, false, 500));
     List<PartitionRecord> partitions = List.of(PartitionRecord.first(List.of(node(1), node(2))));
 
     assertThat(String.join("\n", concerns(services, partitions)))
@@ -115,8 +116,8 @@ class ClusterHealthWarningsTest {
 
   @Test
   void warnsAboutDamagedObjects() {
-    ServiceRecord osd =
-        new ServiceRecord(
+    NodeRegistration osd =
+        new NodeRegistration(
             node(1),
             List.of(Role.OSD),
             "h:1",
@@ -132,8 +133,8 @@ class ClusterHealthWarningsTest {
 
     assertThat(
             ClusterHealthWarnings.of(
-                new DirectoryView(
-                    new ViewVersion(1, 1), List.of(new ServiceStatus(osd, true, 0)), List.of()),
+                new ClusterView(
+                    new ViewVersion(1, 1), List.of(new RegisteredNode(osd, true, 0)), List.of()),
                 List.of()))
         .singleElement()
         .satisfies(c -> assertThat(c).startsWith("3 damaged objects are on node h:1"));
@@ -143,12 +144,14 @@ class ClusterHealthWarningsTest {
   @Test
   void warnsAboutDecommissionedMembers() {
     PartitionRecord kept = PartitionRecord.first(List.of(node(1), node(2), node(3)));
-    ServiceRecord r = service(3, false, 500).record();
-    ServiceStatus decommissioned =
-        new ServiceStatus(
-            new ServiceRecord(r.node(), List.of(), r.address(), Optional.empty(), 0, 0), false, 0);
-    DirectoryView view =
-        new DirectoryView(
+    NodeRegistration r = service(3, false, 500).record();
+    RegisteredNode decommissioned =
+        new RegisteredNode(
+            new NodeRegistration(r.node(), List.of(), r.address(), Optional.empty(), 0, 0),
+            false,
+            0);
+    ClusterView view =
+        new ClusterView(
             new ViewVersion(1, 1),
             List.of(service(1, true, 500), service(2, true, 500), decommissioned),
             List.of(),
@@ -164,18 +167,18 @@ class ClusterHealthWarningsTest {
 
   @Test
   void warnsAboutClockSkew() {
-    ServiceRecord r = service(1, true, 500).record();
+    NodeRegistration r = service(1, true, 500).record();
 
     assertThat(
             concerns(
-                List.of(new ServiceStatus(r, true, 0, -90)),
+                List.of(new RegisteredNode(r, true, 0, -90)),
                 List.of(PartitionRecord.first(List.of(node(1))))))
         .containsExactly("the clock of node h:1 is 90 s behind: run NTP on all nodes");
   }
 
-  private static ServiceStatus osd(int number, String host, String zone) {
-    return new ServiceStatus(
-        new ServiceRecord(
+  private static RegisteredNode osd(int number, String host, String zone) {
+    return new RegisteredNode(
+        new NodeRegistration(
             node(number),
             List.of(Role.OSD),
             host + ":" + number,
@@ -192,7 +195,7 @@ class ClusterHealthWarningsTest {
   /** Returns a master's report on three members. */
   private static PartitionStatus masterReport(int set, int master, MemberStatus third) {
     return new PartitionStatus(
-        OsdSet.log(set),
+        ReplicaSet.log(set),
         node(master),
         1,
         1,
@@ -202,8 +205,8 @@ class ClusterHealthWarningsTest {
   @Test
   void reportsImpactOfNextFailureAndBackfillTime() {
     List<NodeId> three = List.of(node(1), node(2), node(3));
-    OsdSet set = new OsdSet(1, PartitionRecord.first(three));
-    List<ServiceStatus> osds = List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", ""));
+    ReplicaSet set = new ReplicaSet(1, PartitionRecord.first(three));
+    List<RegisteredNode> osds = List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", ""));
 
     assertThat(of(osds, set, masterReport(1, 1, new MemberStatus(node(3), true, 100)))).isEmpty();
     assertThat(of(osds, set, masterReport(1, 1, new MemberStatus(node(3), true, 45, 200))))
@@ -216,7 +219,7 @@ class ClusterHealthWarningsTest {
             "file data has missing replicas in 1 of 1 replica sets (degraded); one more"
                 + " OSD failure may make 1 of them unavailable, with an unknown number of"
                 + " files; no other OSD is available for backfill: start one");
-    List<ServiceStatus> another = List.of(osds.get(0), osds.get(1), osd(4, "d", ""));
+    List<RegisteredNode> another = List.of(osds.get(0), osds.get(1), osd(4, "d", ""));
     assertThat(of(another, set))
         .singleElement()
         .asString()
@@ -248,8 +251,8 @@ class ClusterHealthWarningsTest {
             new MemberStatus(node(3), true, third));
     return of(
         List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", "")),
-        new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
-        new PartitionStatus(OsdSet.log(1), node(1), 1, 1, members));
+        new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
+        new PartitionStatus(ReplicaSet.log(1), node(1), 1, 1, members));
   }
 
   private static PartitionStatus counted(int set, long files) {
@@ -260,14 +263,17 @@ class ClusterHealthWarningsTest {
   @Test
   void reportsNumberOfFilesAtRisk() {
     PartitionRecord three = PartitionRecord.first(List.of(node(1), node(2), node(3)));
-    DirectoryView view =
-        new DirectoryView(
+    ClusterView view =
+        new ClusterView(
             new ViewVersion(1, 1),
             List.of(osd(1, "a", ""), osd(2, "b", "")),
             List.of(),
             Optional.empty(),
             2,
-            List.of(new OsdSet(1, three), new OsdSet(2, three), new OsdSet(3, three, true)));
+            List.of(
+                new ReplicaSet(1, three),
+                new ReplicaSet(2, three),
+                new ReplicaSet(3, three, true)));
     ReplicaSetHealth all = ReplicaSetHealth.of(view, List.of(counted(1, 700), counted(2, 42)));
     ReplicaSetHealth some = ReplicaSetHealth.of(view, List.of(counted(1, 700)));
 
@@ -281,13 +287,13 @@ class ClusterHealthWarningsTest {
 
   @Test
   void filesAreCountedOnlyWhileAReplicaIsMissing() {
-    List<ServiceStatus> osds =
+    List<RegisteredNode> osds =
         List.of(
             osd(1, "a", ""),
             osd(2, "b", ""),
             osd(3, "c", ""),
-            new ServiceStatus(osd(4, "d", "").record(), false, 0));
-    DirectoryView view = new DirectoryView(new ViewVersion(1, 1), osds, List.of());
+            new RegisteredNode(osd(4, "d", "").record(), false, 0));
+    ClusterView view = new ClusterView(new ViewVersion(1, 1), osds, List.of());
     List<MemberStatus> complete = counted(1, 0).members();
 
     assertThat(view.endangers(complete)).isFalse();
@@ -299,7 +305,7 @@ class ClusterHealthWarningsTest {
 
   @Test
   void twoReplicaSetCountsFilesOnlyWhileAnotherSetRecovers() {
-    ServiceRecord dead = osd(4, "d", "").record();
+    NodeRegistration dead = osd(4, "d", "").record();
     PartitionRecord hit = PartitionRecord.first(List.of(node(1), node(2), node(4)));
     List<NodeId> healed = List.of(node(1), node(2), node(3));
 
@@ -317,30 +323,30 @@ class ClusterHealthWarningsTest {
    * Whether the master of a healthy two-replica set counts its files, given the state of another
    * set.
    */
-  private static boolean twoReplicaSetCountsFiles(ServiceRecord offline, PartitionRecord other) {
-    return new DirectoryView(
+  private static boolean twoReplicaSetCountsFiles(NodeRegistration offline, PartitionRecord other) {
+    return new ClusterView(
             new ViewVersion(1, 1),
             List.of(
                 osd(1, "a", ""),
                 osd(2, "b", ""),
                 osd(3, "c", ""),
-                new ServiceStatus(offline, false, 0)),
+                new RegisteredNode(offline, false, 0)),
             List.of(),
             Optional.empty(),
             2,
             List.of(
-                new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2)))),
-                new OsdSet(2, other)))
+                new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2)))),
+                new ReplicaSet(2, other)))
         .endangers(counted(1, 0).members().subList(0, 2));
   }
 
   /** Three voters do not imply three complete replicas. */
   @Test
   void setWithOneCompleteReplicaIsAtRisk() {
-    OsdSet set = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+    ReplicaSet set = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
     PartitionStatus backfilling =
         new PartitionStatus(
-            OsdSet.log(1),
+            ReplicaSet.log(1),
             node(3),
             1,
             1,
@@ -358,16 +364,16 @@ class ClusterHealthWarningsTest {
   /** Such a set is not degraded, but needs both of its OSDs online. */
   @Test
   void twoReplicaSetWithoutWitnessIsAtRisk() {
-    DirectoryView view =
-        new DirectoryView(
+    ClusterView view =
+        new ClusterView(
             new ViewVersion(1, 1),
             List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", "")),
             List.of(),
             Optional.empty(),
             2,
             List.of(
-                new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
-                new OsdSet(2, PartitionRecord.first(List.of(node(1), node(2))))));
+                new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
+                new ReplicaSet(2, PartitionRecord.first(List.of(node(1), node(2))))));
 
     assertThat(
             ClusterHealthWarnings.of(
@@ -381,12 +387,12 @@ class ClusterHealthWarningsTest {
   /** Two sets are backfilled at a time, so two queued sets take as long as one. */
   @Test
   void backfillEstimateIncludesQueuedSets() {
-    List<OsdSet> sets = new ArrayList<>();
+    List<ReplicaSet> sets = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
-      sets.add(new OsdSet(i, PartitionRecord.first(List.of(node(1), node(2), node(3)))));
+      sets.add(new ReplicaSet(i, PartitionRecord.first(List.of(node(1), node(2), node(3)))));
     }
-    DirectoryView view =
-        new DirectoryView(
+    ClusterView view =
+        new ClusterView(
             new ViewVersion(1, 1),
             List.of(osd(1, "a", ""), osd(2, "b", ""), osd(4, "d", "")),
             List.of(),
@@ -407,10 +413,10 @@ class ClusterHealthWarningsTest {
 
   @Test
   void warnsAboutReplicasInOneFailureDomain() {
-    OsdSet set =
-        new OsdSet(
+    ReplicaSet set =
+        new ReplicaSet(
             1, PartitionRecord.first(List.of(node(1), node(2), node(3))), false, List.of(node(3)));
-    ServiceStatus witness = osd(3, "c", "z");
+    RegisteredNode witness = osd(3, "c", "z");
 
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x"), witness), set))
         .containsExactly("replicas share a host in 1 of 1 replica sets: start OSDs on other hosts");
@@ -423,8 +429,8 @@ class ClusterHealthWarningsTest {
 
   @Test
   void warnsAboutMissingReplicas() {
-    OsdSet set = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
-    List<ServiceStatus> services = List.of(osd(1, "a", ""), osd(2, "b", ""));
+    ReplicaSet set = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+    List<RegisteredNode> services = List.of(osd(1, "a", ""), osd(2, "b", ""));
 
     assertThat(of(services, set))
         .singleElement()
@@ -442,8 +448,8 @@ class ClusterHealthWarningsTest {
 
   @Test
   void doesNotSuggestRemovingAnOsdNeededForQuorum() {
-    OsdSet two = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
-    ServiceStatus offline = new ServiceStatus(osd(2, "b", "").record(), false, 0);
+    ReplicaSet two = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2))));
+    RegisteredNode offline = new RegisteredNode(osd(2, "b", "").record(), false, 0);
 
     assertThat(of(List.of(osd(1, "a", ""), offline), two))
         .contains("node b:2 is offline, and data is unavailable: restart it")
@@ -452,9 +458,9 @@ class ClusterHealthWarningsTest {
   }
 
   private static List<String> of(
-      List<ServiceStatus> services, OsdSet set, PartitionStatus... served) {
+      List<RegisteredNode> services, ReplicaSet set, PartitionStatus... served) {
     return ClusterHealthWarnings.of(
-        new DirectoryView(
+        new ClusterView(
             new ViewVersion(1, 1), services, List.of(), Optional.empty(), 2, List.of(set)),
         List.of(served));
   }
@@ -462,15 +468,14 @@ class ClusterHealthWarningsTest {
   /** A new disk in the same host makes a new node at the old address. */
   @Test
   void replaceDistinguishesLostAndRunningNodeAtOneAddress() {
-    ServiceStatus lost = service(1, false, 0);
-    ServiceRecord r = lost.record();
-    ServiceStatus running =
-        new ServiceStatus(
-            new ServiceRecord(node(2), r.roles(), r.address(), Optional.empty(), 1_000, 0),
+    RegisteredNode lost = service(1, false, 0);
+    NodeRegistration r = lost.record();
+    RegisteredNode running =
+        new RegisteredNode(
+            new NodeRegistration(node(2), r.roles(), r.address(), Optional.empty(), 1_000, 0),
             true,
             0);
-    DirectoryView view =
-        new DirectoryView(new ViewVersion(1, 1), List.of(lost, running), List.of());
+    ClusterView view = new ClusterView(new ViewVersion(1, 1), List.of(lost, running), List.of());
 
     assertThat(RequestedMembershipChange.replace(view, "h:1", "h:1").change())
         .isEqualTo(new PartitionChange.Replace(node(1), node(2)));

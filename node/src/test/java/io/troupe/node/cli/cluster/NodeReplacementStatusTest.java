@@ -2,12 +2,12 @@ package io.troupe.node.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
 import java.util.List;
@@ -23,18 +23,18 @@ final class NodeReplacementStatusTest {
   private static final NodeId D = new NodeId(new UUID(0, 4));
   private static final PartitionRecord THREE = PartitionRecord.first(List.of(A, B, C));
 
-  private static DirectoryView view(PartitionRecord dir, List<OsdSet> sets, NodeId... online) {
-    List<ServiceStatus> services =
+  private static ClusterView view(PartitionRecord dir, List<ReplicaSet> sets, NodeId... online) {
+    List<RegisteredNode> services =
         Stream.of(A, B, C, D)
             .map(
                 n ->
-                    new ServiceStatus(
-                        new ServiceRecord(
+                    new RegisteredNode(
+                        new NodeRegistration(
                             n, List.of(Role.DIR, Role.OSD), n + ":1", Optional.empty(), 100, 100),
                         List.of(online).contains(n),
                         0))
             .toList();
-    return new DirectoryView(ViewVersion.NONE, services, List.of(), Optional.of(dir), 1, sets);
+    return new ClusterView(ViewVersion.NONE, services, List.of(), Optional.of(dir), 1, sets);
   }
 
   @Test
@@ -75,7 +75,7 @@ final class NodeReplacementStatusTest {
 
   @Test
   void doesNotWaitForASetThatLacksAnOsd() {
-    OsdSet set = new OsdSet(1, new PartitionRecord(9, List.of(C, D), List.of(A, C, D)));
+    ReplicaSet set = new ReplicaSet(1, new PartitionRecord(9, List.of(C, D), List.of(A, C, D)));
     NodeReplacementStatus state =
         new NodeReplacementStatus(
             view(PartitionRecord.first(List.of(C, D)), List.of(set), C, D), A, D);

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
@@ -35,8 +36,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the output of listing, draining and removing OSDs. */
 final class OsdAdminCommandTest {
-  private static final OsdSet SET =
-      new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+  private static final ReplicaSet SET =
+      new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
 
   private static final CodedSetsReport SILENT =
       new CodedSetsReport(Map.of(), Map.of(22_001, "no master"));
@@ -46,9 +47,10 @@ final class OsdAdminCommandTest {
   }
 
   /** Returns an OSD with the given amount of unreplicated data. */
-  private static ServiceStatus osd(int number, boolean online, long unreplicatedBytes, long files) {
-    return new ServiceStatus(
-        new ServiceRecord(
+  private static RegisteredNode osd(
+      int number, boolean online, long unreplicatedBytes, long files) {
+    return new RegisteredNode(
+        new NodeRegistration(
             node(number),
             List.of(Role.OSD),
             "h" + number + ":2551",
@@ -67,24 +69,24 @@ final class OsdAdminCommandTest {
         0);
   }
 
-  private static ServiceStatus osd(int number) {
+  private static RegisteredNode osd(int number) {
     return osd(number, true, 0, 0);
   }
 
-  private static DirectoryView view(List<ServiceStatus> osds, OsdSet... sets) {
-    VolumeRecord volume =
-        new VolumeRecord(
+  private static ClusterView view(List<RegisteredNode> osds, ReplicaSet... sets) {
+    RegisteredVolume volume =
+        new RegisteredVolume(
             new VolumeId(new UUID(1, 1)),
             "v",
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
             List.of(PartitionRecord.first(List.of(node(9)))),
             VolumeRecord.State.ACTIVE);
-    return new DirectoryView(
+    return new ClusterView(
         new ViewVersion(1, 1), osds, List.of(volume), Optional.empty(), 3, List.of(sets));
   }
 
   /** Returns the given OSD, followed by other OSDs that are online. */
-  private static List<ServiceStatus> with(ServiceStatus first, int... others) {
+  private static List<RegisteredNode> with(RegisteredNode first, int... others) {
     return Stream.concat(Stream.of(first), Arrays.stream(others).mapToObj(OsdAdminCommandTest::osd))
         .toList();
   }
@@ -92,7 +94,7 @@ final class OsdAdminCommandTest {
   private static List<PartitionStatus> masterReports(int percent) {
     return List.of(
         new PartitionStatus(
-            OsdSet.log(1),
+            ReplicaSet.log(1),
             node(2),
             1,
             1,
@@ -104,7 +106,7 @@ final class OsdAdminCommandTest {
 
   @Test
   void listsSetsAndLoadOfEachOsd() {
-    DirectoryView view =
+    ClusterView view =
         view(
             List.of(
                 osd(1, true, 3L << 20, 7).draining(true),
@@ -140,10 +142,10 @@ final class OsdAdminCommandTest {
 
   @Test
   void replicaChangeNamesNodesThatNeedAnUpgrade() {
-    DirectoryView view = view(with(osd(1, false, 0, 0), 2));
+    ClusterView view = view(with(osd(1, false, 0, 0), 2));
 
     SetReplicaCountCommand.requireFeature(
-        new DirectoryView(
+        new ClusterView(
             view.version(),
             view.services(),
             List.of(),
@@ -157,7 +159,7 @@ final class OsdAdminCommandTest {
 
   @Test
   void allowsRemovingARedundantOsd() {
-    List<ServiceStatus> stopped = with(osd(1, false, 0, 0), 2, 3);
+    List<RegisteredNode> stopped = with(osd(1, false, 0, 0), 2, 3);
 
     assertThat(
             OsdRemoveCommand.refusalReason(
@@ -181,7 +183,7 @@ final class OsdAdminCommandTest {
 
   @Test
   void removalWaitsForFailover() {
-    DirectoryView dead = view(with(osd(1, false, 0, 0), 2, 3), SET);
+    ClusterView dead = view(with(osd(1, false, 0, 0), 2, 3), SET);
 
     assertThat(OsdRemoveCommand.isFailingOver(dead, masterReports(80), node(1))).isTrue();
     assertThat(OsdRemoveCommand.isFailingOver(dead, masterReports(100), node(1))).isFalse();
@@ -192,7 +194,7 @@ final class OsdAdminCommandTest {
   }
 
   private static String refusalReason(
-      ServiceStatus osd, List<PartitionStatus> reports, OsdSet... sets) {
+      RegisteredNode osd, List<PartitionStatus> reports, ReplicaSet... sets) {
     return OsdRemoveCommand.refusalReason(
             view(with(osd, 2, 3), sets), reports, CodedSetsReport.EMPTY, node(1))
         .orElseThrow();
@@ -201,7 +203,7 @@ final class OsdAdminCommandTest {
   /** Decommissioning the OSD would leave the other replica without a quorum. */
   @Test
   void refusesToRemoveOneOfTwoMembers() {
-    OsdSet two = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
+    ReplicaSet two = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2))));
 
     assertThat(refusalReason(osd(1, false, 0, 0), masterReports(100), two))
         .startsWith("without it there is no quorum in 1 replica set")
@@ -211,12 +213,12 @@ final class OsdAdminCommandTest {
   /** A new machine runs at the address of the OSD being removed. */
   @Test
   void repeatedRemovalRefersToTheSameOsd() {
-    ServiceStatus old = osd(1, false, 0, 0);
-    ServiceStatus decommissioned = new ServiceStatus(old.record().givenUp(), false, 0);
-    ServiceRecord r = old.record();
-    ServiceStatus next =
-        new ServiceStatus(
-            new ServiceRecord(
+    RegisteredNode old = osd(1, false, 0, 0);
+    RegisteredNode decommissioned = new RegisteredNode(old.record().givenUp(), false, 0);
+    NodeRegistration r = old.record();
+    RegisteredNode next =
+        new RegisteredNode(
+            new NodeRegistration(
                 node(4),
                 r.roles(),
                 r.address(),
@@ -229,7 +231,7 @@ final class OsdAdminCommandTest {
                 Optional.of(1L)),
             true,
             0);
-    List<ServiceStatus> both = List.of(decommissioned, next);
+    List<RegisteredNode> both = List.of(decommissioned, next);
 
     assertThat(PartitionArgument.resolveLeavingOsd(view(both, SET), "h1:2551")).isEqualTo(node(1));
     assertThat(PartitionArgument.resolveLeavingOsd(view(both), "h1:2551")).isEqualTo(node(4));
@@ -237,14 +239,14 @@ final class OsdAdminCommandTest {
             OsdRemoveCommand.refusalReason(view(both), List.of(), CodedSetsReport.EMPTY, node(4)))
         .hasValueSatisfying(
             t -> assertThat(t).startsWith("the previous OSD at this address is already removed"));
-    ServiceStatus stopped = new ServiceStatus(next.record(), false, 0);
+    RegisteredNode stopped = new RegisteredNode(next.record(), false, 0);
     assertThat(
             PartitionArgument.resolveLeavingOsd(
                 view(List.of(decommissioned, stopped), SET), "h1:2551"))
         .isEqualTo(node(4));
   }
 
-  private static String evacuationText(List<ServiceStatus> osds, OsdSet... sets) {
+  private static String evacuationText(List<RegisteredNode> osds, ReplicaSet... sets) {
     return new OsdEvacuationStatus(
             view(osds, sets), masterReports(100), CodedSetsReport.EMPTY, node(1))
         .text();
@@ -252,9 +254,10 @@ final class OsdAdminCommandTest {
 
   @Test
   void reportsWhatEvacuationWaitsFor() {
-    OsdSet moving = SET.keptBy(SET.keepers().wanting(List.of(node(4), node(2), node(3))));
-    OsdSet other = new OsdSet(2, PartitionRecord.first(List.of(node(2), node(3), node(5))));
-    OsdSet otherMoves = other.keptBy(other.keepers().wanting(List.of(node(4), node(2), node(3))));
+    ReplicaSet moving = SET.keptBy(SET.keepers().wanting(List.of(node(4), node(2), node(3))));
+    ReplicaSet other = new ReplicaSet(2, PartitionRecord.first(List.of(node(2), node(3), node(5))));
+    ReplicaSet otherMoves =
+        other.keptBy(other.keepers().wanting(List.of(node(4), node(2), node(3))));
 
     assertThat(evacuationText(with(osd(1), 2, 3, 4), moving))
         .isEqualTo("1 replica set left to move; copying set 1 to h4:2551: 30 %");
@@ -301,9 +304,10 @@ final class OsdAdminCommandTest {
         .isTrue();
   }
 
-  private static ServiceRecord record(long bytes, long files, Build build, Optional<String> stays) {
-    ServiceRecord r = osd(1).record();
-    return new ServiceRecord(
+  private static NodeRegistration record(
+      long bytes, long files, Build build, Optional<String> stays) {
+    NodeRegistration r = osd(1).record();
+    return new NodeRegistration(
         r.node(),
         r.roles(),
         r.address(),
@@ -319,15 +323,15 @@ final class OsdAdminCommandTest {
         stays);
   }
 
-  private static ServiceStatus blockedOsd(long bytes, long files, String why) {
+  private static RegisteredNode blockedOsd(long bytes, long files, String why) {
     Build newest = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
-    return new ServiceStatus(record(bytes, files, newest, Optional.of(why)), true, 0);
+    return new RegisteredNode(record(bytes, files, newest, Optional.of(why)), true, 0);
   }
 
   /** Stopping the node would take the only replica of a volume's metadata offline. */
   @Test
   void doesNotSuggestStoppingANodeWithMetadata() {
-    ServiceStatus metadataNode = osd(9).draining(true);
+    RegisteredNode metadataNode = osd(9).draining(true);
 
     assertThat(remainingManualStep(metadataNode))
         .hasValueSatisfying(
@@ -348,10 +352,10 @@ final class OsdAdminCommandTest {
   /** An unreplicated DIR has no member list. */
   @Test
   void doesNotSuggestStoppingTheOnlyDirNode() {
-    ServiceRecord r = osd(1).record();
-    ServiceStatus metadataNode =
-        new ServiceStatus(
-            new ServiceRecord(
+    NodeRegistration r = osd(1).record();
+    RegisteredNode metadataNode =
+        new RegisteredNode(
+            new NodeRegistration(
                 r.node(),
                 List.of(Role.DIR, Role.OSD),
                 r.address(),
@@ -369,7 +373,7 @@ final class OsdAdminCommandTest {
         .hasValueSatisfying(t -> assertThat(t).contains("directory replace"));
   }
 
-  private static Optional<String> remainingManualStep(ServiceStatus osd) {
+  private static Optional<String> remainingManualStep(RegisteredNode osd) {
     return OsdDrainCommand.remainingManualStep(
         new OsdEvacuationStatus(
             view(List.of(osd)), List.of(), CodedSetsReport.EMPTY, osd.record().node()));
@@ -395,8 +399,8 @@ final class OsdAdminCommandTest {
 
   @Test
   void anOsdIsNotEmptyWhileItHasShardsOrASetIsSilent() {
-    ServiceStatus draining = osd(1).draining(true);
-    DirectoryView view = view(with(draining, 2, 3));
+    RegisteredNode draining = osd(1).draining(true);
+    ClusterView view = view(with(draining, 2, 3));
 
     for (CodedSetsReport coding : List.of(shards(1), SILENT)) {
       assertThat(new OsdEvacuationStatus(view, List.of(), coding, node(1)).isDone()).isFalse();
@@ -411,7 +415,7 @@ final class OsdAdminCommandTest {
 
   @Test
   void removesAnOfflineOsdOnlyIfItsShardsCanBeRebuilt() {
-    DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
+    ClusterView view = view(with(osd(1, false, 0, 0), 2, 3));
 
     assertThat(OsdRemoveCommand.refusalReason(view, List.of(), shards(0), node(1))).isEmpty();
     assertThat(OsdRemoveCommand.refusalReason(view, List.of(), shards(-1), node(1)).orElseThrow())
@@ -422,8 +426,8 @@ final class OsdAdminCommandTest {
 
   @Test
   void shardFilesThatNoStripeNamesDoNotBlockADrain() {
-    ServiceStatus draining = osd(1, true, ServiceRecord.ONLY_SHARDS, 0).draining(true);
-    DirectoryView view = view(with(draining, 2, 3));
+    RegisteredNode draining = osd(1, true, NodeRegistration.ONLY_SHARDS, 0).draining(true);
+    ClusterView view = view(with(draining, 2, 3));
     OsdDrainCommand drain = new OsdDrainCommand();
     OsdEvacuationStatus moved =
         new OsdEvacuationStatus(view, List.of(), CodedSetsReport.EMPTY, node(1));
@@ -439,9 +443,9 @@ final class OsdAdminCommandTest {
 
   @Test
   void anOsdThatDiesDuringItsDrainNeedsDecommissionOnlyForUnreplicatedFiles() {
-    DirectoryView onlyShards =
-        view(with(osd(1, false, ServiceRecord.ONLY_SHARDS, 0).draining(true), 2, 3));
-    DirectoryView emptyFiles = view(with(osd(1, false, 1, 0).draining(true), 2, 3));
+    ClusterView onlyShards =
+        view(with(osd(1, false, NodeRegistration.ONLY_SHARDS, 0).draining(true), 2, 3));
+    ClusterView emptyFiles = view(with(osd(1, false, 1, 0).draining(true), 2, 3));
     OsdDrainCommand drain = new OsdDrainCommand();
 
     assertThat(
@@ -461,7 +465,7 @@ final class OsdAdminCommandTest {
 
   @Test
   void distrustsAMasterThatStillCountsOnAnOfflineOsd() {
-    DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
+    ClusterView view = view(with(osd(1, false, 0, 0), 2, 3));
 
     CodedSetsReport outdated = shards(1).withoutOutdated(view);
 
@@ -486,7 +490,7 @@ final class OsdAdminCommandTest {
 
   @Test
   void statusWarnsAboutMissingShardsEvenIfAllReplicasExist() {
-    DirectoryView view = view(with(osd(1, false, 0, 0), 2, 3));
+    ClusterView view = view(with(osd(1, false, 0, 0), 2, 3));
 
     assertThat(new CodingWarnings(view(with(osd(1), 2, 3)), shards(1)).lines()).isEmpty();
     assertThat(new CodingWarnings(view, shards(0)).lines())
@@ -528,12 +532,12 @@ final class OsdAdminCommandTest {
 
   @Test
   void statusWarnsAboutShardsOnOneHostEvenIfOtherHostsExist() {
-    ServiceStatus onFirstHost =
-        new ServiceStatus(
-            new ServiceRecord(node(4), List.of(Role.OSD), "h1:2552", Optional.empty(), 1, 1),
+    RegisteredNode onFirstHost =
+        new RegisteredNode(
+            new NodeRegistration(node(4), List.of(Role.OSD), "h1:2552", Optional.empty(), 1, 1),
             true,
             0);
-    DirectoryView view = view(with(onFirstHost, 1, 2, 3));
+    ClusterView view = view(with(onFirstHost, 1, 2, 3));
 
     assertThat(new CodingWarnings(view, shardsOn(1, 2, 3)).lines()).isEmpty();
     assertThat(new CodingWarnings(view, shardsOn(1, 2, 4)).lines())

@@ -3,11 +3,11 @@ package io.troupe.node.cli.plugins;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
@@ -25,9 +25,9 @@ final class PluginWarningsTest {
     return new NodeId(new UUID(0, number));
   }
 
-  private static ServiceStatus service(int number, Role role, boolean online) {
-    return new ServiceStatus(
-        new ServiceRecord(node(number), List.of(role), "h:" + number, Optional.empty(), 1, 1),
+  private static RegisteredNode service(int number, Role role, boolean online) {
+    return new RegisteredNode(
+        new NodeRegistration(node(number), List.of(role), "h:" + number, Optional.empty(), 1, 1),
         online,
         0);
   }
@@ -41,7 +41,7 @@ final class PluginWarningsTest {
 
   private static List<String> warnings(ClusterPolicies policies) {
     return PluginWarnings.of(
-        new DirectoryView(
+        new ClusterView(
             new ViewVersion(1, 1),
             List.of(
                 service(1, Role.DIR, true),
@@ -91,7 +91,7 @@ final class PluginWarningsTest {
 
   @Test
   void aLargeClusterGetsOneShortLineForEachProblem() {
-    List<ServiceStatus> nodes =
+    List<RegisteredNode> nodes =
         IntStream.rangeClosed(1, 50).mapToObj(n -> service(n, Role.OSD, true)).toList();
     PolicyStatus faulty =
         new PolicyStatus(
@@ -103,7 +103,7 @@ final class PluginWarningsTest {
                 .toList());
 
     assertThat(
-            PluginWarnings.of(new DirectoryView(new ViewVersion(1, 1), nodes, List.of()), policies))
+            PluginWarnings.of(new ClusterView(new ViewVersion(1, 1), nodes, List.of()), policies))
         .satisfiesExactly(
             line -> assertThat(line).contains("on node h:1 returned null", "failed on 30 nodes"),
             line ->

@@ -3,13 +3,14 @@ package io.troupe.node.cli.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.Redundancy;
@@ -28,10 +29,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class MakeVolumeCommandTest {
-  private static VolumeRecord volume(int copies, int mrcs) {
+  private static RegisteredVolume volume(int copies, int mrcs) {
     List<NodeId> nodes =
         LongStream.rangeClosed(1, mrcs).mapToObj(n -> new NodeId(new UUID(0, n))).toList();
-    return new VolumeRecord(
+    return new RegisteredVolume(
         new VolumeId(new UUID(0, 9)),
         "v",
         new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).withReplicas(copies),
@@ -60,26 +61,27 @@ final class MakeVolumeCommandTest {
     assertThatThrownBy(() -> mode.convert("rwx")).hasMessageContaining("must be octal");
   }
 
-  private static DirectoryView cluster(int mrcs, int dirs, int hosts) {
-    List<ServiceStatus> services = new ArrayList<>();
+  private static ClusterView cluster(int mrcs, int dirs, int hosts) {
+    List<RegisteredNode> services = new ArrayList<>();
     for (int n = 1; n <= mrcs; n++) {
       NodeId node = new NodeId(new UUID(0, n));
       String address = "h" + (n % hosts) + ":" + n;
       var service =
-          new ServiceRecord(node, List.of(Role.MRC, Role.OSD), address, Optional.empty(), 1, 1);
-      services.add(new ServiceStatus(service, true, 0));
+          new NodeRegistration(node, List.of(Role.MRC, Role.OSD), address, Optional.empty(), 1, 1);
+      services.add(new RegisteredNode(service, true, 0));
     }
     Optional<PartitionRecord> dir = dirs == 1 ? Optional.empty() : volume(1, dirs).partition(0);
-    return new DirectoryView(ViewVersion.NONE, services, List.of(), dir, 1, List.of());
+    return new ClusterView(ViewVersion.NONE, services, List.of(), dir, 1, List.of());
   }
 
   @Test
   void twoReplicasSurviveALossOnlyWithAWitness() {
-    DirectoryView three = cluster(3, 3, 3);
+    ClusterView three = cluster(3, 3, 3);
     PartitionRecord all = three.keepers().orElseThrow();
-    List<OsdSet> sets = List.of(new OsdSet(1, all, false, List.of(all.members().getLast())));
+    List<ReplicaSet> sets =
+        List.of(new ReplicaSet(1, all, false, List.of(all.members().getLast())));
     var view =
-        new DirectoryView(
+        new ClusterView(
             ViewVersion.NONE,
             three.services(),
             List.of(),
