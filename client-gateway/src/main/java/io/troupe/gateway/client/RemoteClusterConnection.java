@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.GatewaySettings;
+import io.troupe.gateway.compat.LegacyFallbackNodeDialer;
 import io.troupe.gateway.rpc.ClientConnectionDependencies;
 import io.troupe.gateway.rpc.ClientRequestRouter;
 import io.troupe.gateway.rpc.ClientSiteLocator;
@@ -63,7 +64,9 @@ final class RemoteClusterConnection implements AutoCloseable {
             : new ClientConnectionDependencies.Standalone(
                 key.security(), KryoSerializer.withoutActorSystem(), key.config());
     LatestClusterViewHolder view = new LatestClusterViewHolder();
-    this.links = new ClientRequestRouter(context, view::get, seeds);
+    this.links =
+        new ClientRequestRouter(
+            sink -> new LegacyFallbackNodeDialer(context, sink), context, view::get, seeds);
     this.port =
         new RemoteRpcClient(
             links,

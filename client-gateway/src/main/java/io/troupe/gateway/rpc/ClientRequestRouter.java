@@ -67,11 +67,6 @@ public final class ClientRequestRouter {
 
   /** Connects on demand. */
   public ClientRequestRouter(
-      ClientConnectionDependencies context, Supplier<ClusterView> view, SeedAddresses seeds) {
-    this(sink -> new LegacyFallbackNodeDialer(context, sink), context, view, seeds);
-  }
-
-  ClientRequestRouter(
       Function<Consumer<SessionEventEnvelope>, NodeDialer> dialers,
       ClientConnectionDependencies context,
       Supplier<ClusterView> view,

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** A client's connection to one node. Thread-safe. */
-interface ClientToNodeConnection {
+public interface ClientToNodeConnection {
   NodeHandshakeInfo peer();
 
   /**

@@ -23,7 +23,7 @@ public final class HedgedRequest {
    * @param headStart the delay before the others are tried, unless the first fails earlier
    * @param send must not block; each stage must eventually complete or fail
    */
-  static <W, T> CompletionStage<T> race(
+  public static <W, T> CompletionStage<T> race(
       List<W> targets, Duration headStart, Function<W, CompletionStage<T>> send) {
     CompletableFuture<T> first = new CompletableFuture<>();
     CompletableFuture<Void> others = new CompletableFuture<>();

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Opens connections to nodes. Thread-safe. */
-interface NodeDialer {
+public interface NodeDialer {
   /** Connects to the node at {@code host:port}; completes or fails within a bounded time. */
   CompletableFuture<ClientToNodeConnection> dial(String address);
 

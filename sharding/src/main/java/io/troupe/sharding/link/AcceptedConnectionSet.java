@@ -14,12 +14,12 @@ import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
 
 /** A bounded set of accepted connections, each with its own thread. Thread-safe. */
-final class AcceptedConnectionSet implements AutoCloseable {
+public final class AcceptedConnectionSet implements AutoCloseable {
   /** Keeps one host without a key from taking all connections. A refused client tries again. */
   static final int MAX_HANDSHAKES_PER_HOST = 256;
 
   /** The greeting limit on a port that the set has to itself. */
-  static final Duration OWN_PORT_GREETING_LIMIT = Duration.ofSeconds(5);
+  public static final Duration OWN_PORT_GREETING_LIMIT = Duration.ofSeconds(5);
 
   private static final Duration ACCEPT_FAILURE_PAUSE = Duration.ofMillis(100);
 
@@ -35,7 +35,7 @@ final class AcceptedConnectionSet implements AutoCloseable {
   private volatile @Nullable TcpAcceptor ownPort;
   private volatile boolean closed;
 
-  AcceptedConnectionSet(
+  public AcceptedConnectionSet(
       FramedConnection.End end,
       TlsContext tlsContext,
       int maxMessageBytes,
@@ -51,7 +51,7 @@ final class AcceptedConnectionSet implements AutoCloseable {
   }
 
   /** Accepts connections on a free port until the set is closed, and returns that port. */
-  int listen(String host) throws IOException {
+  public int listen(String host) throws IOException {
     var address = new InetSocketAddress(host, 0);
     var acceptor = new TcpAcceptor(address, "link-listener", ACCEPT_FAILURE_PAUSE, this::accept);
     ownPort = acceptor;

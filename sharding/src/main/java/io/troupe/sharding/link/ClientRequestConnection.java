@@ -1,7 +1,6 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.directory.NetworkDistance;
-import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * A client's connection to a {@link NodeConnectionListener} or a {@link LegacyRequestServer}.
+ * A client's connection to a {@link NodeConnectionListener} or a separate request port.
  * Thread-safe.
  */
 public final class ClientRequestConnection implements AutoCloseable {
@@ -124,7 +123,7 @@ public final class ClientRequestConnection implements AutoCloseable {
   }
 
   /**
-   * Connects to a {@link LegacyRequestServer}, and waits for the node's reply.
+   * Connects to a separate request port, and waits for the node to echo the greeting.
    *
    * @param blocking runs tasks that may wait for the socket
    * @throws IOException also if another process listens there
@@ -132,7 +131,7 @@ public final class ClientRequestConnection implements AutoCloseable {
   public static ClientRequestConnection connect(
       InetSocketAddress to,
       TlsContext tlsContext,
-      NodeId node,
+      byte[] greeting,
       int maxMessageBytes,
       Executor blocking)
       throws IOException {
@@ -144,9 +143,9 @@ public final class ClientRequestConnection implements AutoCloseable {
         blocking,
         connection -> {
           var link = new ClientRequestConnection(connection);
-          byte[] greeting = LegacyRequestServer.greeting(node);
+
           if (!Arrays.equals(link.greet(greeting, FramedConnection.CONNECT_TIMEOUT), greeting)) {
-            throw new IOException("node " + node + " does not answer at " + to);
+            throw new IOException("the expected node does not answer at " + to);
           }
           return link;
         });

@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * message is a greeting. Senders write to the socket themselves, and the reader thread also runs
  * the work that the messages trigger. Thread-safe.
  */
-final class FramedConnection implements AutoCloseable {
+public final class FramedConnection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FramedConnection.class);
 
   /** Which end of which kind of link this is. */
-  enum End {
+  public enum End {
     /** Sends requests to a node, and reads the replies. */
     CLIENT,
     /** Serves a client, which may be untrusted. */
@@ -51,7 +51,7 @@ final class FramedConnection implements AutoCloseable {
   }
 
   /** Handles the first message, on the reader thread. */
-  interface GreetingHandler {
+  public interface GreetingHandler {
     /** Returns the receiver of all later messages. An exception of either closes the connection. */
     Consumer<byte[]> onGreeting(FramedConnection connection, byte[] greeting) throws IOException;
   }
@@ -205,7 +205,7 @@ final class FramedConnection implements AutoCloseable {
     return greeted;
   }
 
-  Optional<CertificateSubject> untrustedClient() {
+  public Optional<CertificateSubject> untrustedClient() {
     return writer.wire().untrustedClient();
   }
 

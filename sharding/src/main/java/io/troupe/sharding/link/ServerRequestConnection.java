@@ -6,14 +6,14 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /** A node's end of a {@link ClientRequestConnection}. */
-record ServerRequestConnection(FramedConnection connection) {
+public record ServerRequestConnection(FramedConnection connection) {
   /** Sends an unsolicited message to the client. */
-  void push(byte[] message) {
+  public void push(byte[] message) {
     send(ClientRequestConnection.PUSH, message);
   }
 
   /** Replies to the client's greeting, and returns the receiver of its requests. */
-  Consumer<byte[]> admit(byte[] reply, ClientRequestHandler handler) {
+  public Consumer<byte[]> admit(byte[] reply, ClientRequestHandler handler) {
     connection.send(LengthPrefixedFrameCodec.encode(reply));
     return message -> received(message, handler);
   }

@@ -10,7 +10,7 @@ import javax.net.ssl.SSLSocket;
 import org.agrona.CloseHelper;
 
 /** An outgoing, blocking TLS connection. */
-final class BlockingTlsConnection implements AutoCloseable {
+public final class BlockingTlsConnection implements AutoCloseable {
   private final SSLSocket socket;
 
   private BlockingTlsConnection(SSLSocket socket) {
@@ -22,7 +22,7 @@ final class BlockingTlsConnection implements AutoCloseable {
    *
    * @param limit the timeout for connecting and for each read
    */
-  static BlockingTlsConnection connect(
+  public static BlockingTlsConnection connect(
       String hostPort, PeerTrustManager trust, Optional<TlsCredentials> own, Duration limit)
       throws IOException {
     SSLSocket socket = (SSLSocket) trust.context(own).getSocketFactory().createSocket();
@@ -38,7 +38,7 @@ final class BlockingTlsConnection implements AutoCloseable {
     }
   }
 
-  SSLSocket socket() {
+  public SSLSocket socket() {
     return socket;
   }
 

@@ -7,6 +7,7 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.ByteStreamTransport;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.sharding.compat.LegacyRequestServer;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -67,7 +68,7 @@ class ClientRequestConnectionTest {
     return ClientRequestConnection.connect(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()),
         TlsContext.NONE,
-        node,
+        LegacyRequestServer.greeting(node),
         MAX,
         blocking);
   }
@@ -216,7 +217,7 @@ class ClientRequestConnectionTest {
             ClientRequestConnection.connect(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), inlineServer.port()),
                 TlsContext.NONE,
-                NODE,
+                LegacyRequestServer.greeting(NODE),
                 MAX,
                 blocking)) {
       // On a busy machine, the greeting may already have suspended inline execution.

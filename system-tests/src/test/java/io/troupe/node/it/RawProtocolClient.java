@@ -17,6 +17,7 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.compat.LegacyFallbackNodeDialer;
 import io.troupe.gateway.rpc.ClientConnectionDependencies;
 import io.troupe.gateway.rpc.ClientRequestRouter;
 import io.troupe.gateway.rpc.RemoteRpcClient;
@@ -68,11 +69,13 @@ final class RawProtocolClient implements AutoCloseable {
             NodeAddresses.SYSTEM,
             ArteryTlsProvider.setup(config, tlsContext));
     LatestClusterViewHolder view = new LatestClusterViewHolder();
+    var context =
+        new ClientConnectionDependencies.WithActorSystem(system, system.settings().config());
     port =
         new RemoteRpcClient(
             new ClientRequestRouter(
-                new ClientConnectionDependencies.WithActorSystem(
-                    system, system.settings().config()),
+                sink -> new LegacyFallbackNodeDialer(context, sink),
+                context,
                 view::get,
                 new SeedAddresses(node)),
             view,

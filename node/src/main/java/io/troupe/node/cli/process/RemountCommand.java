@@ -6,6 +6,7 @@ import io.troupe.node.cli.connection.TroupeMountTable;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.node.compat.OldReleaseRemounter;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -46,7 +47,7 @@ public final class RemountCommand implements Callable<Integer> {
       failure =
           RemountProtocol.isSupportedBy(mount)
               ? RemountProtocol.send(mount, before)
-              : OldReleaseRemounter.run(mount, before);
+              : OldReleaseRemounter.run(mount, before, MountTakeoverSettings.START_LIMIT);
     } catch (IOException e) {
       failure =
           Optional.of(ErrorMessageFormatter.of(e).orElse(e.toString()) + "; see the mount's log");

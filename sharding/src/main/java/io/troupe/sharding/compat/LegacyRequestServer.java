@@ -1,8 +1,13 @@
-package io.troupe.sharding.link;
+package io.troupe.sharding.compat;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.sharding.link.AcceptedConnectionSet;
+import io.troupe.sharding.link.ClientRequestHandler;
+import io.troupe.sharding.link.FramedConnection;
+import io.troupe.sharding.link.NodeConnectionListener;
+import io.troupe.sharding.link.ServerRequestConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -70,7 +75,7 @@ public final class LegacyRequestServer implements AutoCloseable {
   }
 
   /** A client's first message. It names the node, since another may have taken the port. */
-  static byte[] greeting(NodeId node) {
+  public static byte[] greeting(NodeId node) {
     return ByteBuffer.allocate(2 * Long.BYTES)
         .putLong(node.uuid().getMostSignificantBits())
         .putLong(node.uuid().getLeastSignificantBits())

@@ -1,13 +1,17 @@
-package io.troupe.gateway.rpc;
+package io.troupe.gateway.compat;
 
 import io.troupe.actors.security.TlsContext;
-import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.relay.SessionEventEnvelope;
+import io.troupe.gateway.rpc.ClientConnectionDependencies;
+import io.troupe.gateway.rpc.ClientToNodeConnection;
+import io.troupe.gateway.rpc.DirectNodeConnector;
+import io.troupe.gateway.rpc.NodeDialer;
 import io.troupe.sharding.NodeAddresses;
+import io.troupe.sharding.compat.LegacyRequestServer;
+import io.troupe.sharding.compat.PortDiscoveryReply;
 import io.troupe.sharding.link.ClientRequestConnection;
 import io.troupe.sharding.link.NodeHandshakeInfo;
 import io.troupe.sharding.security.ArteryTlsProvider;
-import io.troupe.sharding.security.PortDiscoveryReply;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -20,17 +24,17 @@ import java.util.function.Consumer;
 /**
  * Connects to a node's port, and falls back to the older protocols if the node runs release 0.2.
  */
-final class LegacyFallbackNodeDialer implements NodeDialer {
+public final class LegacyFallbackNodeDialer implements NodeDialer {
   private final ClientConnectionDependencies context;
-  private final Consumer<SessionEventEnvelope> eventSink;
+  private final DirectNodeConnector direct;
   private final ExecutorService blocking;
   private final LegacyArteryAdapter artery;
 
-  LegacyFallbackNodeDialer(
+  public LegacyFallbackNodeDialer(
       ClientConnectionDependencies context, Consumer<SessionEventEnvelope> eventSink) {
     this.context = context;
-    this.eventSink = eventSink;
     this.blocking = context.newBlockingExecutor();
+    this.direct = new DirectNodeConnector(context, eventSink, blocking);
     this.artery = new LegacyArteryAdapter(context, eventSink);
   }
 
@@ -52,30 +56,23 @@ final class LegacyFallbackNodeDialer implements NodeDialer {
     TlsContext tlsContext = context.security();
     // A dying node hangs up like an old one, but it refuses the second connection.
     for (int i = 0; i < 2 && ArteryTlsProvider.allowsLinks(context.config(), tlsContext); i++) {
-      Optional<ClientRequestConnection.Opened> opened =
-          ClientRequestConnection.open(socket, tlsContext, context.maxMessageBytes(), blocking);
+      Optional<ClientToNodeConnection> opened = direct.connect(socket);
       if (opened.isPresent()) {
-        return direct(opened.get().peer(), opened.get().link());
+        return opened.get();
       }
     }
     if (tlsContext.grant().isEmpty()) {
       return artery.connect(address);
     }
     PortDiscoveryReply gate = PortDiscoveryReply.read(address, tlsContext);
-    return direct(
+    return direct.adopt(
         new NodeHandshakeInfo(gate.node(), Optional.empty(), true, ""),
         ClientRequestConnection.connect(
             new InetSocketAddress(socket.getAddress(), gate.port()),
             tlsContext,
-            gate.node(),
+            LegacyRequestServer.greeting(gate.node()),
             context.maxMessageBytes(),
             blocking));
-  }
-
-  private ClientToNodeConnection direct(NodeHandshakeInfo peer, ClientRequestConnection link) {
-    KryoSerializer serializer = context.serializer();
-    link.listen(bytes -> eventSink.accept((SessionEventEnvelope) serializer.fromBinary(bytes)));
-    return new ClientToNodeConnection.Direct(peer, link);
   }
 
   @Override

@@ -1,9 +1,14 @@
-package io.troupe.gateway.rpc;
+package io.troupe.gateway.compat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.gateway.relay.SessionEventEnvelope;
+import io.troupe.gateway.rpc.ClientConnectionDependencies;
+import io.troupe.gateway.rpc.ClientToNodeConnection;
+import io.troupe.gateway.rpc.HedgedRequest;
+import io.troupe.gateway.rpc.NodeDialer;
+import io.troupe.gateway.rpc.SessionEventActor;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.joining.ArteryNodeInfoClient;
 import io.troupe.sharding.security.ArteryTlsProvider;

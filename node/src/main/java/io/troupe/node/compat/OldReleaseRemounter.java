@@ -1,8 +1,9 @@
-package io.troupe.node.cli.process;
+package io.troupe.node.compat;
 
 import io.troupe.fuse.libc.MemfdFile;
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.fuse.takeover.MountSelfAccessGuard;
+import io.troupe.fuse.takeover.ProcessInfo;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
  * Remounts the mount of an earlier version, whose process cannot hand over. This tries the command
  * that its supervisor will run, flushes the mount's metadata, and then kills the process.
  */
-final class OldReleaseRemounter {
+public final class OldReleaseRemounter {
   private static final String TRIAL_VARIABLE = "TROUPE_TRIAL";
   private static final String ERROR_PREFIX = "troupe: ";
   private static final Duration EXIT_LIMIT = Duration.ofSeconds(10);
@@ -28,12 +29,12 @@ final class OldReleaseRemounter {
   private OldReleaseRemounter() {}
 
   /** Whether this {@code troupe mount} is only to check its settings and its connection. */
-  static boolean isTrial() {
+  public static boolean isTrial() {
     return System.getenv(TRIAL_VARIABLE) != null;
   }
 
   /** Returns the error message if the process is not replaced. */
-  static Optional<String> run(Path mount, MountProcessId mountProcessId)
+  public static Optional<String> run(Path mount, MountProcessId mountProcessId, Duration startLimit)
       throws IOException, InterruptedException {
     Optional<ProcessHandle> process =
         ProcessHandle.of(mountProcessId.pid())
@@ -45,7 +46,7 @@ final class OldReleaseRemounter {
     if (process.isEmpty()) {
       return Optional.of(denied);
     }
-    Optional<String> failure = check(mount, process.get());
+    Optional<String> failure = check(mount, process.get(), startLimit);
     if (failure.isPresent()) {
       return failure;
     }
@@ -65,7 +66,7 @@ final class OldReleaseRemounter {
     return Optional.of("process " + mountProcessId.pid() + " has not exited");
   }
 
-  private static Optional<String> check(Path mount, ProcessHandle server)
+  private static Optional<String> check(Path mount, ProcessHandle server, Duration startLimit)
       throws IOException, InterruptedException {
     for (ProcessInfo child : server.children().map(ProcessInfo::of).toList()) {
       List<String> words = child.commandLine();
@@ -89,12 +90,13 @@ final class OldReleaseRemounter {
             "its PATH leads into the mount, so a process that replaces this older release"
                 + " would hang; unmount the volume and mount it again");
       }
-      return trial(words.subList(COMMAND_INDEX, words.size()), child);
+      return trial(words.subList(COMMAND_INDEX, words.size()), child, startLimit);
     }
     return Optional.of("its supervisor process is gone; unmount it and mount it again");
   }
 
-  private static Optional<String> trial(List<String> command, ProcessInfo supervisor)
+  private static Optional<String> trial(
+      List<String> command, ProcessInfo supervisor, Duration startLimit)
       throws IOException, InterruptedException {
     try (MemfdFile errors = MemfdFile.of("troupe-trial", new byte[0])) {
       ProcessBuilder builder =
@@ -108,7 +110,7 @@ final class OldReleaseRemounter {
       builder.environment().put(TRIAL_VARIABLE, "1");
       Process trial = builder.start();
       try {
-        if (!trial.waitFor(MountTakeoverSettings.START_LIMIT)) {
+        if (!trial.waitFor(startLimit)) {
           return Optional.of("the new process has not connected in time; check troupe status");
         }
       } finally {

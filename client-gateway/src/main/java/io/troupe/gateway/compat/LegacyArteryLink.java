@@ -1,4 +1,4 @@
-package io.troupe.gateway.rpc;
+package io.troupe.gateway.compat;
 
 import io.troupe.actors.ask.InlineAskPattern;
 import io.troupe.actors.errors.Result;
@@ -8,6 +8,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientReplyEnvelope;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.gateway.relay.RequestForwardingActor;
+import io.troupe.gateway.rpc.ClientToNodeConnection;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.ShardedEntityIds;
 import io.troupe.sharding.ShardedEntityTypes;

@@ -1,7 +1,8 @@
-package io.troupe.sharding.security;
+package io.troupe.sharding.compat;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.sharding.security.BlockingTlsConnection;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

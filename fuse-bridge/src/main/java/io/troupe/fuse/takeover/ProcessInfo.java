@@ -1,4 +1,4 @@
-package io.troupe.node.cli.process;
+package io.troupe.fuse.takeover;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,27 +12,27 @@ import java.util.stream.Collectors;
  * Reads a process's details from proc(5), because {@link ProcessHandle.Info} truncates long command
  * lines.
  */
-record ProcessInfo(Path directory) {
-  static ProcessInfo of(ProcessHandle process) {
+public record ProcessInfo(Path directory) {
+  public static ProcessInfo of(ProcessHandle process) {
     return new ProcessInfo(Path.of("/proc", Long.toString(process.pid())));
   }
 
-  List<String> commandLine() throws IOException {
+  public List<String> commandLine() throws IOException {
     return strings("cmdline");
   }
 
-  Map<String, String> environment() throws IOException {
+  public Map<String, String> environment() throws IOException {
     return strings("environ").stream()
         .map(entry -> entry.split("=", 2))
         .filter(pair -> pair.length == 2)
         .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, second) -> first));
   }
 
-  Path workingDirectory() {
+  public Path workingDirectory() {
     return directory.resolve("cwd");
   }
 
-  int uid() throws IOException {
+  public int uid() throws IOException {
     return (Integer) Files.getAttribute(directory, "unix:uid");
   }
 
