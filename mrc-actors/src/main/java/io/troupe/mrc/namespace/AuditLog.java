@@ -35,7 +35,16 @@ final class AuditLog {
   private static final int MAX_ENTRY_BYTES = 2_048;
   private static final AuditEntry.Action[] ACTIONS = AuditEntry.Action.values();
 
+  /** An older call time is logged only in the detail, so that no client can backdate entries. */
+  private static final long MAX_DELAY_SECONDS = 10;
+
   private AuditLog() {}
+
+  static AuditEntry dated(AuditEntry entry, FileTime called, FileTime now) {
+    return called.seconds() >= now.seconds() - MAX_DELAY_SECONDS
+        ? entry.at(called.compareTo(now) < 0 ? called : now)
+        : entry.at(now).noting("called=" + called.seconds());
+  }
 
   static void add(PartitionId partition, UncommittedRecordOverlay overlay, AuditEntry entry) {
     long number = next(partition, overlay);

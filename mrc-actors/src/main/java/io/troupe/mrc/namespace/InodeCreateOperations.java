@@ -49,7 +49,7 @@ public record InodeCreateOperations(
         (scope, wanted) -> tree.accounts().checkQuota(scope.accounts(), wanted));
   }
 
-  public InodeCreateOperations with(DirectoryPlacement others) {
+  InodeCreateOperations with(DirectoryPlacement others) {
     return new InodeCreateOperations(tree, now, placement, others);
   }
 

@@ -88,7 +88,7 @@ public final class NamespaceWriter {
     this.unlinkOperations = new UnlinkOperations(tables, now, mayBeOpen);
   }
 
-  /** Creates the view of a batch for a change that has its own time. */
+  /** Creates the view of a batch for a change that has its own time or placement. */
   private NamespaceWriter(NamespaceWriter batch, FileTime time, InodeCreateOperations creates) {
     this.tables = batch.tables;
     this.overlay = batch.overlay;
@@ -147,6 +147,23 @@ public final class NamespaceWriter {
       case VolumeCommand.RemoveXattr c -> n.xattrs().removeXattr(c.inode(), c.name());
       case VolumeCommand.Retire _ -> n.lifecycle().retire();
     };
+  }
+
+  /** Whether the change is accepted on a full disk. */
+  public static boolean freesSpace(VolumeCommand.Change change) {
+    return switch (change) {
+      case VolumeCommand.Unlink _,
+          VolumeCommand.RemoveDirectory _,
+          VolumeCommand.RemoveXattr _,
+          VolumeCommand.Retire _ ->
+          true;
+      default -> false;
+    };
+  }
+
+  /** Returns a view of this batch that creates directories in their parent's partition. */
+  public NamespaceWriter withLocalDirectories() {
+    return new NamespaceWriter(this, now, createOperations.with(DirectoryPlacement.WITH_PARENT));
   }
 
   /** Only a direct report can be overtaken: a mount buffers its changes in order. */
@@ -346,8 +363,14 @@ public final class NamespaceWriter {
   }
 
   public void audit(AuditEntry entry) {
+    audit(entry, now, false);
+  }
+
+  /** Logs a change that was called at the given time, and may have ended in lost+found. */
+  void audit(AuditEntry entry, FileTime called, boolean isSetAside) {
     if (isLive()) {
-      AuditLog.add(tables.partition, overlay, entry.at(now));
+      AuditEntry dated = AuditLog.dated(entry, called, now);
+      AuditLog.add(tables.partition, overlay, isSetAside ? dated.noting("kept=lost+found") : dated);
     }
   }
 

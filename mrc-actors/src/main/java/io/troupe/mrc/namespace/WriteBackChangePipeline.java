@@ -13,7 +13,6 @@ import io.troupe.actors.permission.UserIdTranslator;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
@@ -26,17 +25,10 @@ import org.apache.pekko.actor.typed.ActorRef;
  * charge and its audit entry are committed together.
  */
 final class WriteBackChangePipeline {
-  /**
-   * An older call time is logged only in the entry's detail, so that no client can backdate
-   * entries.
-   */
-  private static final Duration AUDIT_DELAY = Duration.ofSeconds(10);
-
   /** A change in its direct form, and its outcome. */
   record Step(VolumeCommand.Change change, Result<?> result) {}
 
   private final PartitionMetadataWriter tree;
-  private final UncommittedRecordOverlay overlay;
   private final NamespaceWriter writer;
   private final LostAndFound lostAndFound;
   private final FileTime now;
@@ -60,7 +52,6 @@ final class WriteBackChangePipeline {
       VolumeCommand.HandOver batch,
       Optional<String> auditedClient) {
     this.tree = tree;
-    this.overlay = overlay;
     this.writer = writer;
     this.lostAndFound = lostAndFound;
     this.now = now;
@@ -259,22 +250,13 @@ final class WriteBackChangePipeline {
   }
 
   void audit(BufferedMetadataChange.Mutation deferred, Step step, boolean isSetAside) {
-    if (auditedClient.isEmpty() || !tree.isLive()) {
+    if (auditedClient.isEmpty()) {
       return;
     }
     OptionalInt uid =
         authorizer.map(a -> a.grant().userInCluster(deferred.uid())).orElseGet(deferred::uid);
     AuditEntry.of(new Requester(auditedClient.get(), uid), step.change())
-        .map(entry -> withTimestamp(entry.endedWith(step.result()), deferred.at()))
-        .map(entry -> isSetAside ? entry.noting("kept=lost+found") : entry)
-        .ifPresent(entry -> AuditLog.add(tree.partition, overlay, entry));
-  }
-
-  private AuditEntry withTimestamp(AuditEntry entry, FileTime called) {
-    if (called.seconds() >= now.seconds() - AUDIT_DELAY.toSeconds()) {
-      return entry.at(called.compareTo(now) < 0 ? called : now);
-    }
-    return entry.at(now).noting("called=" + called.seconds());
+        .ifPresent(e -> writer.audit(e.endedWith(step.result()), deferred.at(), isSetAside));
   }
 
   void flush() {

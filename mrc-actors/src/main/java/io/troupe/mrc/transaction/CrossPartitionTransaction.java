@@ -2,10 +2,12 @@ package io.troupe.mrc.transaction;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.time.Backoff;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
@@ -40,11 +42,14 @@ final class CrossPartitionTransaction {
   private final LocalTransactionServices local;
   private final TransactionPlanner planner;
   private final TransactionMessageSender peers;
-  private CrossPartitionChange crossPartitionChange;
+  private final VolumeCommand.Change change;
   private Optional<RequestAttemptContext> attempt;
   private final long startMillis;
   private long lastRequestMillis;
   private int attemptCount;
+
+  /** Whether a mkdir overrides the placement and uses its parent's partition. */
+  private boolean staysWithParent;
 
   /** Whether the result is stored for the client's retries. */
   private boolean isOutcomeStored;
@@ -61,14 +66,14 @@ final class CrossPartitionTransaction {
       LocalTransactionServices local,
       TransactionMessageSender peers,
       TransactionPlanner planner,
-      CrossPartitionChange crossPartitionChange,
+      VolumeCommand.Change change,
       Optional<RequestAttemptContext> attempt,
       long requestedAt) {
     this.coordinator = coordinator;
     this.local = local;
     this.peers = peers;
     this.planner = planner;
-    this.crossPartitionChange = crossPartitionChange;
+    this.change = change;
     this.attempt = attempt;
     this.startMillis = local.millis();
     this.lastRequestMillis = requestedAt;
@@ -103,7 +108,7 @@ final class CrossPartitionTransaction {
   void begin() {
     // An earlier attempt may have succeeded before the disk became full.
     Function<NamespaceWriter, Result<ReplyCacheEntry.Value>> possible =
-        crossPartitionChange.reclaims() || local.hasSpace()
+        NamespaceWriter.freesSpace(change) || local.hasSpace()
             ? this::apply
             : n -> Result.failed(Errno.ENOSPC, "the MRC's disk is full");
     local.change(
@@ -111,7 +116,8 @@ final class CrossPartitionTransaction {
         n -> {
           if (!isClientWaiting()) {
             return Result.failed(
-                Errno.EAGAIN, "the client has stopped waiting for " + crossPartitionChange);
+                Errno.EAGAIN,
+                "the client has stopped waiting for " + change.getClass().getSimpleName());
           }
           isOutcomeStored = isRetried();
           return attempt.isPresent()
@@ -122,7 +128,7 @@ final class CrossPartitionTransaction {
           switch (result) {
             case Result.Failed<ReplyCacheEntry.Value> f when isOutdated -> answer(f);
             case Result.Failed<ReplyCacheEntry.Value> f when f.errno() == Errno.EXDEV ->
-                planner.plan(crossPartitionChange, this::planned);
+                planner.plan(change, this::planned);
             // The result may be an unstored no-op, and must also hold for the retries that came
             // since.
             case Result.Ok<ReplyCacheEntry.Value> ok when !isOutcomeStored && isRetried() ->
@@ -139,7 +145,16 @@ final class CrossPartitionTransaction {
 
   private Result<ReplyCacheEntry.Value> apply(NamespaceWriter n) {
     isOutdated = !n.preconditionsHold(preconditions());
-    return isOutdated ? DentryPrecondition.outdated() : crossPartitionChange.apply(n);
+    if (isOutdated) {
+      return DentryPrecondition.outdated();
+    }
+    return (staysWithParent ? n.withLocalDirectories() : n)
+        .apply(change, attempt)
+        .map(
+            reply ->
+                reply instanceof Attributes a
+                    ? new ReplyCacheEntry.Value(a.inode(), false)
+                    : ReplyCacheEntry.Value.DONE);
   }
 
   private void planned(Result<TransactionPlan> planned) {
@@ -215,9 +230,8 @@ final class CrossPartitionTransaction {
 
   /** Retries a failed mkdir in its parent's partition, since any placement is valid. */
   private void fallBackToParentPartition(Result.Failed<ReplyCacheEntry.Value> why) {
-    if (crossPartitionChange instanceof CrossPartitionChange.MakeDirectory make
-        && !make.withParent()) {
-      crossPartitionChange = make.inParentPartition();
+    if (change instanceof VolumeCommand.MakeDirectory && !staysWithParent) {
+      staysWithParent = true;
       local.schedule(Duration.ZERO, this::begin);
     } else {
       retryOrFail(why);
@@ -243,7 +257,10 @@ final class CrossPartitionTransaction {
       answer(
           Result.failed(
               Errno.EAGAIN,
-              "partition " + local.partition() + " has not yet completed " + crossPartitionChange));
+              "partition "
+                  + local.partition()
+                  + " has not yet completed "
+                  + change.getClass().getSimpleName()));
     } else {
       long pause = 1L + Math.floorMod(local.random(), MAX_BACKOFF_MILLIS);
       local.schedule(Duration.ofMillis(pause), this::begin);

@@ -6,6 +6,7 @@ import io.troupe.actors.time.Backoff;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.namespace.TransactionCommitRecord;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -76,7 +77,7 @@ public final class TransactionCoordinator {
    * @param answer receives EAGAIN if the outcome is unknown and the client should retry
    */
   public void begin(
-      CrossPartitionChange crossPartitionChange,
+      VolumeCommand.Change change,
       Optional<RequestAttemptContext> attempt,
       long requestedMillis,
       Consumer<Result<ReplyCacheEntry.Value>> answer) {
@@ -93,7 +94,7 @@ public final class TransactionCoordinator {
     inProgress++;
     CrossPartitionTransaction transaction =
         new CrossPartitionTransaction(
-            this, local, peers, planner, crossPartitionChange, attempt, requestedMillis);
+            this, local, peers, planner, change, attempt, requestedMillis);
     transaction.onResult(
         result -> {
           inProgress--;

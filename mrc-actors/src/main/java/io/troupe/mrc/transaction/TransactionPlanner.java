@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.RenameChecks;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -21,12 +22,12 @@ record TransactionPlanner(
     LocalTransactionServices local,
     TransactionMessageSender peers,
     DirectoryPlacement directories) {
-  void plan(CrossPartitionChange crossPartitionChange, Consumer<Result<TransactionPlan>> answer) {
-    switch (crossPartitionChange) {
-      case CrossPartitionChange.MakeDirectory t -> answer.accept(makeDirectory(t));
-      case CrossPartitionChange.Unlink t -> answer.accept(unlink(t));
-      case CrossPartitionChange.RemoveDirectory t -> answer.accept(removeDirectory(t));
-      case CrossPartitionChange.Link t ->
+  void plan(VolumeCommand.Change change, Consumer<Result<TransactionPlan>> answer) {
+    switch (change) {
+      case VolumeCommand.MakeDirectory t -> answer.accept(makeDirectory(t));
+      case VolumeCommand.Unlink t -> answer.accept(unlink(t));
+      case VolumeCommand.RemoveDirectory t -> answer.accept(removeDirectory(t));
+      case VolumeCommand.Link t ->
           ifInSameSubtrees(
               t.newParent(),
               t.inode(),
@@ -40,8 +41,9 @@ record TransactionPlanner(
                               new TransactionParticipantOperation.Entry(
                                   t.newParent(), t.newName(), 0, t.inode(), 0),
                               t.inode()))));
-      case CrossPartitionChange.Rename t ->
+      case VolumeCommand.Rename t ->
           ifInSameSubtrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
+      default -> throw new IllegalArgumentException(change + " cannot span partitions");
     }
   }
 
@@ -84,7 +86,7 @@ record TransactionPlanner(
         : List.of();
   }
 
-  private Result<TransactionPlan> makeDirectory(CrossPartitionChange.MakeDirectory t) {
+  private Result<TransactionPlan> makeDirectory(VolumeCommand.MakeDirectory t) {
     return local
         .records()
         .newDirectory(t.parent(), t.name(), t.mode(), t.caller(), directories)
@@ -99,7 +101,7 @@ record TransactionPlanner(
         .orElse(Result.failed(Errno.ESTALE));
   }
 
-  private Result<TransactionPlan> unlink(CrossPartitionChange.Unlink t) {
+  private Result<TransactionPlan> unlink(VolumeCommand.Unlink t) {
     long inode = local.records().target(t.parent(), t.name());
     return inode == 0
         ? Result.failed(Errno.ESTALE)
@@ -111,7 +113,7 @@ record TransactionPlanner(
                 0));
   }
 
-  private Result<TransactionPlan> removeDirectory(CrossPartitionChange.RemoveDirectory t) {
+  private Result<TransactionPlan> removeDirectory(VolumeCommand.RemoveDirectory t) {
     long inode = local.records().target(t.parent(), t.name());
     return inode == 0
         ? Result.failed(Errno.ESTALE)
@@ -122,7 +124,7 @@ record TransactionPlanner(
                 0));
   }
 
-  private void rename(CrossPartitionChange.Rename t, Consumer<Result<TransactionPlan>> answer) {
+  private void rename(VolumeCommand.Rename t, Consumer<Result<TransactionPlan>> answer) {
     if (t.mode().leavesWhiteout()) {
       answer.accept(
           Result.failed(Errno.EXDEV, "RENAME_WHITEOUT is not supported across partitions"));
@@ -146,7 +148,7 @@ record TransactionPlanner(
   }
 
   private Result<TransactionPlan> rename(
-      CrossPartitionChange.Rename t, Attributes moved, Result<Attributes> target) {
+      VolumeCommand.Rename t, Attributes moved, Result<Attributes> target) {
     return switch (target) {
       case Result.Ok<Attributes>(Attributes old) -> renameOver(t, moved, old);
       case Result.Failed<Attributes> f when f.errno() == Errno.ESTALE ->
@@ -161,7 +163,7 @@ record TransactionPlanner(
   }
 
   private Result<TransactionPlan> renameOver(
-      CrossPartitionChange.Rename t, Attributes moved, Attributes old) {
+      VolumeCommand.Rename t, Attributes moved, Attributes old) {
     if (t.mode() == RenameMode.NO_REPLACE) {
       return readOnlyPlan(t, moved.inode(), old.inode(), Result.failed(Errno.EEXIST));
     }
@@ -187,7 +189,7 @@ record TransactionPlanner(
    * Plans a reply that is valid if both names have these targets at one instant; 0 means no entry.
    */
   private Result<TransactionPlan> readOnlyPlan(
-      CrossPartitionChange.Rename t, long moved, long old, Result<ReplyCacheEntry.Value> answer) {
+      VolumeCommand.Rename t, long moved, long old, Result<ReplyCacheEntry.Value> answer) {
     TransactionPlan checks =
         divide(
             List.of(
@@ -209,7 +211,7 @@ record TransactionPlanner(
    * @param more change in the new parent's subdirectory count, if the parents differ
    */
   private Result<TransactionPlan> move(
-      CrossPartitionChange.Rename t,
+      VolumeCommand.Rename t,
       Attributes moved,
       long old,
       Optional<TransactionParticipantOperation> removal,
@@ -236,8 +238,7 @@ record TransactionPlanner(
     return Result.ok(divide(shares, cycleChecks));
   }
 
-  private Result<TransactionPlan> exchange(
-      CrossPartitionChange.Rename t, Attributes a, Attributes b) {
+  private Result<TransactionPlan> exchange(VolumeCommand.Rename t, Attributes a, Attributes b) {
     boolean crosses = t.parent() != t.newParent();
     int more = crosses ? (a.isDirectory() ? 1 : 0) - (b.isDirectory() ? 1 : 0) : 0;
     List<TransactionPlan.CycleCheck> cycleChecks = new ArrayList<>();

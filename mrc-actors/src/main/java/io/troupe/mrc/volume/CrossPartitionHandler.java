@@ -17,7 +17,6 @@ import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.read.DirectoryEntryResolver;
-import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.mrc.transaction.LocalTransactionServices;
 import io.troupe.mrc.transaction.TransactionCoordinator;
 import io.troupe.mrc.transaction.TransactionMessageSender;
@@ -163,56 +162,32 @@ final class CrossPartitionHandler implements LocalTransactionServices {
     if (attempt.isPresent() && joins(change, attempt.get())) {
       return true; // the attempt that began the transaction logs its outcome
     }
-    Optional<TransactionRequest> spread = transactionRequest(change);
-    spread.ifPresent(
-        s ->
+    Optional<Consumer<Result<ReplyCacheEntry.Value>>> reply = transactionReply(change);
+    reply.ifPresent(
+        r ->
             coordinator.begin(
-                s.crossPartitionChange(),
+                change,
                 attempt,
                 requestedMillis,
-                changeAuditor.auditTransaction(change, attempt, s.answer())));
-    return spread.isPresent();
+                changeAuditor.auditTransaction(change, attempt, r)));
+    return reply.isPresent();
   }
 
-  /** A change that may span partitions, and the callback for its result. */
-  private record TransactionRequest(
-      CrossPartitionChange crossPartitionChange, Consumer<Result<ReplyCacheEntry.Value>> answer) {
-    static TransactionRequest done(
-        CrossPartitionChange crossPartitionChange, ActorRef<Result<Done>> replyTo) {
-      return new TransactionRequest(
-          crossPartitionChange, result -> replyTo.tell(result.map(v -> Done.DONE)));
-    }
-  }
-
-  private Optional<TransactionRequest> transactionRequest(VolumeCommand.Change change) {
+  /** Returns the callback for a transaction's result; empty if the change is always local. */
+  private Optional<Consumer<Result<ReplyCacheEntry.Value>>> transactionReply(
+      VolumeCommand.Change change) {
     return switch (change) {
-      case VolumeCommand.MakeDirectory c ->
-          Optional.of(
-              new TransactionRequest(
-                  new CrossPartitionChange.MakeDirectory(
-                      c.parent(), c.name(), c.mode(), c.caller()),
-                  result -> answer(result, c.replyTo())));
-      case VolumeCommand.Link c ->
-          Optional.of(
-              new TransactionRequest(
-                  new CrossPartitionChange.Link(c.inode(), c.newParent(), c.newName()),
-                  result -> answer(result, c.replyTo())));
-      case VolumeCommand.Unlink c ->
-          Optional.of(
-              TransactionRequest.done(
-                  new CrossPartitionChange.Unlink(c.parent(), c.name()), c.replyTo()));
-      case VolumeCommand.RemoveDirectory c ->
-          Optional.of(
-              TransactionRequest.done(
-                  new CrossPartitionChange.RemoveDirectory(c.parent(), c.name()), c.replyTo()));
-      case VolumeCommand.Rename c ->
-          Optional.of(
-              TransactionRequest.done(
-                  new CrossPartitionChange.Rename(
-                      c.parent(), c.name(), c.newParent(), c.newName(), c.mode()),
-                  c.replyTo()));
+      case VolumeCommand.MakeDirectory c -> Optional.of(result -> answer(result, c.replyTo()));
+      case VolumeCommand.Link c -> Optional.of(result -> answer(result, c.replyTo()));
+      case VolumeCommand.Unlink c -> Optional.of(done(c.replyTo()));
+      case VolumeCommand.RemoveDirectory c -> Optional.of(done(c.replyTo()));
+      case VolumeCommand.Rename c -> Optional.of(done(c.replyTo()));
       default -> Optional.empty();
     };
+  }
+
+  private static Consumer<Result<ReplyCacheEntry.Value>> done(ActorRef<Result<Done>> replyTo) {
+    return result -> replyTo.tell(result.map(value -> Done.DONE));
   }
 
   private void answer(Result<ReplyCacheEntry.Value> result, ActorRef<Result<Attributes>> replyTo) {
@@ -234,7 +209,7 @@ final class CrossPartitionHandler implements LocalTransactionServices {
   /** Attaches a retry to the running transaction of an earlier attempt; false if there is none. */
   boolean joins(VolumeCommand.Change change, RequestAttemptContext attempt) {
     return isInProgress(attempt)
-        && coordinator.join(attempt, transactionRequest(change).orElseThrow().answer());
+        && coordinator.join(attempt, transactionReply(change).orElseThrow());
   }
 
   // ---- requests that wait for a transaction to end

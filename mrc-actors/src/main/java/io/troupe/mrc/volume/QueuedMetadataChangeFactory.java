@@ -57,17 +57,17 @@ final class QueuedMetadataChangeFactory {
                   .writing(createReply -> createReply.file().attributes().inode()),
               attempt,
               CREATED);
-      case VolumeCommand.MakeNode c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
-      case VolumeCommand.MakeDirectory c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
-      case VolumeCommand.MakeSymlink c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
-      case VolumeCommand.Link c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
-      case VolumeCommand.SetAttributes c -> growing(c, c.replyTo(), attempt, ATTRIBUTES);
-      case VolumeCommand.Rename c -> growing(c, c.replyTo(), attempt, DONE);
-      case VolumeCommand.SetXattr c -> growing(c, c.replyTo(), attempt, DONE);
-      case VolumeCommand.Unlink c -> reclaiming(c, c.replyTo(), attempt, DONE);
-      case VolumeCommand.RemoveDirectory c -> reclaiming(c, c.replyTo(), attempt, DONE);
-      case VolumeCommand.RemoveXattr c -> reclaiming(c, c.replyTo(), attempt, DONE);
-      case VolumeCommand.Retire c -> reclaiming(c, c.replyTo(), attempt, DONE).synced();
+      case VolumeCommand.MakeNode c -> queued(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.MakeDirectory c -> queued(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.MakeSymlink c -> queued(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.Link c -> queued(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.SetAttributes c -> queued(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.Rename c -> queued(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.SetXattr c -> queued(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.Unlink c -> queued(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.RemoveDirectory c -> queued(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.RemoveXattr c -> queued(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.Retire c -> queued(c, c.replyTo(), attempt, DONE).synced();
       case VolumeCommand.ReportSize c -> report(c, attempt);
     };
   }
@@ -130,26 +130,17 @@ final class QueuedMetadataChangeFactory {
     return result;
   }
 
-  private <T> QueuedMetadataChange<T> growing(
+  private <T> QueuedMetadataChange<T> queued(
       VolumeCommand.Change command,
       ActorRef<Result<T>> replyTo,
       Optional<RequestAttemptContext> attempt,
       ReplyCacheCodec<T> replyCacheCodec) {
+    Function<NamespaceWriter, Result<T>> change = n -> apply(n, command, attempt);
+    Consumer<Result<T>> reply = replyHandler(command, attempt, replyTo);
     return once(
-        QueuedMetadataChange.growing(
-            n -> apply(n, command, attempt), replyHandler(command, attempt, replyTo)),
-        attempt,
-        replyCacheCodec);
-  }
-
-  private <T> QueuedMetadataChange<T> reclaiming(
-      VolumeCommand.Change command,
-      ActorRef<Result<T>> replyTo,
-      Optional<RequestAttemptContext> attempt,
-      ReplyCacheCodec<T> replyCacheCodec) {
-    return once(
-        QueuedMetadataChange.reclaiming(
-            n -> apply(n, command, attempt), replyHandler(command, attempt, replyTo)),
+        NamespaceWriter.freesSpace(command)
+            ? QueuedMetadataChange.reclaiming(change, reply)
+            : QueuedMetadataChange.growing(change, reply),
         attempt,
         replyCacheCodec);
   }

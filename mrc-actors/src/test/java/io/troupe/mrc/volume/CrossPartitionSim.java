@@ -18,7 +18,6 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.testkit.SimEventLoop;
 import io.troupe.testkit.SimNetworkLink;
 import java.nio.ByteBuffer;

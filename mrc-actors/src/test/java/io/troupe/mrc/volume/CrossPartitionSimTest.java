@@ -10,7 +10,6 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.transaction.CrossPartitionChange;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,6 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.mrc.transaction.CrossPartitionChange;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
