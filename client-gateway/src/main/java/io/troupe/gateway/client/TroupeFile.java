@@ -143,7 +143,15 @@ public final class TroupeFile implements AutoCloseable {
    * and closing it leaves the file open.
    */
   public InputStream inputStream(long offset) {
-    return new ReadAheadInputStream(this, offset);
+    return new TroupeFileInputStream(this, offset);
+  }
+
+  CompletionStage<Integer> readStream(InputStream stream, long offset, MemorySegment destination) {
+    return fs.readStream(handle, stream, offset, destination).thenApply(this::value);
+  }
+
+  void closeStream(InputStream stream) {
+    fs.closeStream(handle, stream);
   }
 
   /**

@@ -253,8 +253,7 @@ final class ClientVolumeComponents {
             space,
             memory,
             attributes::clearPrivileges);
-    this.readAhead =
-        new SequentialReadAhead(new DelegatedFileReader(files, holder, coherence, calls), timer);
+
     this.names = new ListAndRenameOperations(volume, mrc, reads, changes, files, opener, calls);
     this.locks =
         new ClientLocks(
@@ -274,6 +273,11 @@ final class ClientVolumeComponents {
             snapshotRpc, new SnapshotDataReader(snapshotRpc, unfenced), setup.id());
     this.snapshotCatalog = new SnapshotCatalog(snapshotRpc);
     this.snapshotHandles = new SnapshotFileHandles(snapshotCatalog, snapshotData);
+    this.readAhead =
+        new SequentialReadAhead(
+            new DelegatedFileReader(files, holder, coherence, calls),
+            new StreamedFileReader(files, snapshotHandles, coherence, calls),
+            timer);
     this.snapshotInodes =
         new SnapshotInodeReader(
             snapshotRpc,

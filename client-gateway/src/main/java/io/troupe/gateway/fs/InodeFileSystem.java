@@ -157,6 +157,20 @@ public interface InodeFileSystem {
   CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination);
 
   /**
+   * Like {@link #read}, for up to 8 MiB and with read-ahead. The data includes this client's
+   * earlier writes, but may predate another client's overwrite.
+   *
+   * @param stream any object that distinguishes the sequential readers of the handle
+   */
+  default CompletionStage<Result<Integer>> readStream(
+      long handle, Object stream, long offset, MemorySegment destination) {
+    return read(handle, offset, destination);
+  }
+
+  /** Frees the data that was read ahead for a stream. Releasing the handle does so too. */
+  default void closeStream(long handle, Object stream) {}
+
+  /**
    * Returns the whole content of a small file, if it has been prefetched and is still current. This
    * counts as a read for further prefetching, and never waits.
    */

@@ -686,6 +686,21 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   @Override
+  public CompletionStage<Result<Integer>> readStream(
+      long handle, Object stream, long offset, MemorySegment destination) {
+    Supplier<CompletionStage<Result<Integer>>> read =
+        () -> parts.readAhead.readStream(handle, stream, offset, destination);
+    return SnapshotFileHandles.isSnapshotHandle(handle)
+        ? gateway.call(read)
+        : onRevalidated(handle, read);
+  }
+
+  @Override
+  public void closeStream(long handle, Object stream) {
+    gateway.deliver(() -> parts.readAhead.closeStream(handle, stream));
+  }
+
+  @Override
   public Optional<MemorySegment> prefetched(long handle) {
     return parts.prefetch.fetched(handle);
   }

@@ -183,7 +183,7 @@ final class NioPathOperations {
   // ---- files
 
   /** An open inode. A directory has no {@code file}. */
-  record Opened(long inode, Optional<TroupeFile> file) {}
+  record Opened(long inode, long handle, Optional<TroupeFile> file) {}
 
   Opened open(TroupePath path, NioOpenMode mode, int permissions) throws IOException {
     for (int i = 0; ; i++) {
@@ -193,7 +193,7 @@ final class NioPathOperations {
         long inode = directory.get().inode();
         NioErrorMapper.value(
             fs.mayOpen(inode, creationDefaults.caller().uid(), PermissionBits.READ), path);
-        return new Opened(inode, Optional.empty());
+        return new Opened(inode, 0, Optional.empty());
       }
       Result<OpenedFile> answer = NioErrorMapper.await(open(path, resolvedPath, mode, permissions));
       if (i < OPEN_ATTEMPTS && isOutdated(resolvedPath, answer)) {
@@ -205,7 +205,7 @@ final class NioPathOperations {
         remove(resolvedPath, false);
       }
       TroupeFile file = TroupeFile.of(path.toString(), fs, opened);
-      return new Opened(opened.attributes().inode(), Optional.of(file));
+      return new Opened(opened.attributes().inode(), opened.handle(), Optional.of(file));
     }
   }
 

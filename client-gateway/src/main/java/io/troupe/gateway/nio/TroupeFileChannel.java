@@ -3,7 +3,9 @@ package io.troupe.gateway.nio;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.fs.InodeFileSystem;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -36,7 +38,9 @@ final class TroupeFileChannel extends FileChannel {
 
   private final TroupePath path;
   private final TroupeFileSystem fs;
+  private final InodeFileSystem inodes;
   private final long inode;
+  private final long handle;
   private final Optional<TroupeFile> file;
   private final NioOpenMode mode;
 
@@ -56,10 +60,13 @@ final class TroupeFileChannel extends FileChannel {
   /** The last read found the end of the file. */
   private boolean sawEof;
 
-  TroupeFileChannel(TroupePath path, NioPathOperations.Opened opened, NioOpenMode mode) {
+  TroupeFileChannel(
+      TroupePath path, InodeFileSystem inodes, NioPathOperations.Opened opened, NioOpenMode mode) {
     this.path = path;
     this.fs = path.fileSystem();
+    this.inodes = inodes;
     this.inode = opened.inode();
+    this.handle = opened.handle();
     this.file = opened.file();
     this.mode = mode;
   }
@@ -109,16 +116,21 @@ final class TroupeFileChannel extends FileChannel {
 
   @Override
   public int read(ByteBuffer destination) throws IOException {
+    return readNext(destination, false);
+  }
+
+  /** Reads at the position. Only streams read ahead, and their buffers are byte arrays. */
+  int readNext(ByteBuffer destination, boolean readsAhead) throws IOException {
     requireReadable();
     synchronized (positionLock) {
-      int n = readAt(destination, position);
+      int n = readAt(destination, position, readsAhead);
       if (n > 0) {
         position += n;
         sawEof = false;
       } else if (n < 0 && sawEof && NioErrorMapper.join(file().size(), path) > position) {
         // A caller that reads again at end of file is polling for other clients' appends.
         sawEof = false;
-        return read(destination);
+        return readNext(destination, readsAhead);
       } else if (n < 0) {
         sawEof = true;
       }
@@ -130,10 +142,10 @@ final class TroupeFileChannel extends FileChannel {
   public int read(ByteBuffer destination, long offset) throws IOException {
     requireNotNegative(offset);
     requireReadable();
-    return readAt(destination, offset);
+    return readAt(destination, offset, false);
   }
 
-  private int readAt(ByteBuffer destination, long offset) throws IOException {
+  private int readAt(ByteBuffer destination, long offset, boolean readsAhead) throws IOException {
     if (destination.isReadOnly()) {
       throw new IllegalArgumentException("cannot read into a read-only buffer");
     }
@@ -145,7 +157,13 @@ final class TroupeFileChannel extends FileChannel {
     destination.limit(
         destination.position() + Math.min(destination.remaining(), MAX_REQUEST_BYTES));
     try {
-      int n = NioErrorMapper.join(file().read(destination, offset), path);
+      TroupeFile opened = file();
+      MemorySegment memory = MemorySegment.ofBuffer(destination);
+      int n =
+          readsAhead
+              ? NioErrorMapper.value(inodes.readStream(handle, this, offset, memory), path)
+              : NioErrorMapper.join(opened.read(memory, offset), path);
+      destination.position(destination.position() + n);
       return n == 0 ? -1 : n;
     } finally {
       destination.limit(limit);
@@ -342,7 +360,7 @@ final class TroupeFileChannel extends FileChannel {
     ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(count, COPY_BYTES));
     while (done < count) {
       buffer.clear().limit((int) Math.min(buffer.capacity(), count - done));
-      if (readAt(buffer, offset + done) < 0) {
+      if (readAt(buffer, offset + done, false) < 0) {
         break;
       }
       buffer.flip();

@@ -78,7 +78,8 @@ final class TroupeFileSystem extends FileSystem {
 
   TroupeFileChannel open(TroupePath path, NioOpenMode mode, int permissions) throws IOException {
     TroupeFileChannel channel =
-        new TroupeFileChannel(path, operations().open(path, mode, permissions), mode);
+        new TroupeFileChannel(
+            path, operations.inodes(), operations().open(path, mode, permissions), mode);
     channels.add(channel);
     if (closed.get()) {
       channel.close(); // the concurrent close may have missed it

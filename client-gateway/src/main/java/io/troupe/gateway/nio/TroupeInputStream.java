@@ -6,10 +6,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/**
- * An input stream over a channel. Each read returns current data; only calls that consume the rest
- * of the file use read-ahead.
- */
+/** An input stream over a channel, which reads through the volume's read-ahead. */
 final class TroupeInputStream extends InputStream {
   private static final int COPY_BYTES = 1 << 18;
 
@@ -27,7 +24,7 @@ final class TroupeInputStream extends InputStream {
 
   @Override
   public int read(byte[] to, int at, int length) throws IOException {
-    return channel.read(ByteBuffer.wrap(to, at, length));
+    return channel.readNext(ByteBuffer.wrap(to, at, length), true);
   }
 
   @Override
@@ -39,27 +36,13 @@ final class TroupeInputStream extends InputStream {
 
   @Override
   public long transferTo(OutputStream out) throws IOException {
-    long begin = channel.position();
     long done = 0;
-    channel.path().fileSystem().awaitWrites(channel.inode());
     byte[] buffer = new byte[COPY_BYTES];
-    try (InputStream readAhead = channel.file().inputStream(begin)) {
-      for (int n = next(readAhead, buffer); n >= 0; n = next(readAhead, buffer)) {
-        out.write(buffer, 0, n);
-        done += n;
-        channel.position(begin + done);
-      }
+    for (int n = read(buffer); n >= 0; n = read(buffer)) {
+      out.write(buffer, 0, n);
+      done += n;
     }
     return done;
-  }
-
-  private int next(InputStream readAhead, byte[] buffer) throws IOException {
-    channel.requireOpen();
-    try {
-      return readAhead.read(buffer);
-    } catch (IOException e) {
-      throw NioErrorMapper.of(e, channel.path());
-    }
   }
 
   @Override

@@ -5,28 +5,33 @@ import io.troupe.gateway.io.Timer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reads ahead of programs that read a distant file sequentially. The kernel reads only 128 KiB
- * ahead for an ordinary user's mount, which would limit it to a few MB/s at 50 ms. Data is served
- * only if the file has the same {@linkplain Files#stamp stamp} before the fetch and at the read,
- * which is the guarantee of the kernel's page cache. Confined to the gateway actor.
+ * Decides how far to read ahead of a volume's sequential readers. Each reader has a {@link
+ * ReadAheadWindow}, and each kind of reader has its own {@linkplain Files#stamp rule} for how long
+ * the data is valid. Confined to the gateway actor.
+ *
+ * <ul>
+ *   <li>A mount reads ahead only in distant files. The kernel reads only 128 KiB ahead for an
+ *       ordinary user's mount, which would limit it to a few MB/s at 50 ms.
+ *   <li>A Java stream has no kernel in front of it, so it reads ahead in near files too. The
+ *       streams share one memory budget equally.
+ * </ul>
  */
 public final class SequentialReadAhead {
-  static final int CHUNK_BYTES = 1 << 20;
+  static final int CHUNK_BYTES = ReadAheadWindow.CHUNK_BYTES;
+
+  /** The streams' budget: 64 MiB, or less in a program with a small heap. */
+  static final int STREAM_CHUNKS =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 16 / CHUNK_BYTES, 2, 64);
 
   /** A little more than the largest window of an object stream. */
   static final int MAX_CHUNKS_AHEAD = 8;
 
-  /** Bounds the memory to about 80 MiB. Further readers get no read-ahead. */
+  /** Bounds a mount's memory to about 80 MiB. Further readers get no read-ahead. */
   static final int MAX_READERS = 8;
 
   /** Near and random readers are tracked too, but hold no data. */
@@ -43,8 +48,8 @@ public final class SequentialReadAhead {
   /** The open files of a client. */
   public interface Files {
     /**
-     * Returns a value that is unequal to all earlier ones after each change of the file; empty if
-     * the file may change unnoticed, or is being written.
+     * Returns a value that is unequal to all earlier ones after each change that the reader must
+     * see; empty if such a change could go unnoticed.
      */
     Optional<Object> stamp(long handle);
 
@@ -54,107 +59,160 @@ public final class SequentialReadAhead {
     CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination);
   }
 
+  /** A mount's handle, or one of the streams of a handle. */
+  private record Reader(long handle, Optional<Object> stream) {}
+
   /** A run of sequential reads with one stamp. */
   private static final class Run {
-    final Object stamp;
-    final long sizeBytes;
-
-    /** By chunk number. A chunk that could not be read is empty. */
-    final NavigableMap<Long, CompletionStage<MemorySegment>> chunks = new TreeMap<>();
-
+    final ReadAheadWindow window;
     long endOffset;
     long readBytes;
     long timedBytesInFlight;
     int slowReads;
     boolean isNear;
+    boolean sharesStreamBudget;
 
-    Run(Object stamp, long sizeBytes) {
-      this.stamp = stamp;
-      this.sizeBytes = sizeBytes;
+    /** Whether the run has read since the last sweep. */
+    boolean isActive;
+
+    Run(ReadAheadWindow window) {
+      this.window = window;
     }
 
     boolean holdsData() {
-      return !chunks.isEmpty();
+      return window.chunkCount() > 0;
+    }
+
+    /** At most twice the run's length, so that a program that stops early wastes little. */
+    int chunksAhead() {
+      return (int) Math.min(MAX_CHUNKS_AHEAD, Math.ceilDiv(2 * readBytes, CHUNK_BYTES));
     }
   }
 
-  private final Files files;
+  private final Files mountFiles;
+  private final Files streamFiles;
   private final Timer timer;
-  private final Map<Long, Run> runs = new HashMap<>();
+  private final Map<Reader, Run> runs = new HashMap<>();
   private boolean isSweepScheduled;
 
-  /** The handles that have read since the last sweep. */
-  private final Set<Long> active = new HashSet<>();
+  /** Includes the fetches of closed streams, which occupy memory until they complete. */
+  private int streamFetchesInFlight;
 
-  public SequentialReadAhead(Files files, Timer timer) {
-    this.files = files;
+  public SequentialReadAhead(Files mountFiles, Files streamFiles, Timer timer) {
+    this.mountFiles = mountFiles;
+    this.streamFiles = streamFiles;
     this.timer = timer;
   }
 
-  /** Reads from the chunks that were fetched ahead if possible, and otherwise from the file. */
+  /** Reads for a mount: from the handle's window if possible, and otherwise from the file. */
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
     long length = destination.byteSize();
+    // The kernel's concurrent reads may arrive out of order.
     Optional<Run> found =
-        offset < 0 || length < MIN_READ_BYTES || length > CHUNK_BYTES
+        length < MIN_READ_BYTES || length > CHUNK_BYTES
             ? Optional.empty()
-            : continueRun(handle, offset, length);
+            : continueRun(new Reader(handle, Optional.empty()), offset, length, 4 * length);
     if (found.isEmpty() || found.get().isNear) {
-      return files.read(handle, offset, destination);
+      return mountFiles.read(handle, offset, destination);
     }
     Run run = found.get();
-    CompletionStage<MemorySegment> first = run.chunks.get(offset / CHUNK_BYTES);
-    long end = Math.min(offset + length, run.sizeBytes);
-    CompletionStage<MemorySegment> last = run.chunks.get((end - 1) / CHUNK_BYTES);
-    CompletionStage<Result<Integer>> result =
-        first == null || last == null
-            ? readTimed(run, handle, offset, destination)
-            : first.thenCompose(
-                head ->
-                    last.thenCompose(
-                        tail -> {
-                          if (head.byteSize() == 0
-                              || tail.byteSize() == 0
-                              || files.stamp(handle).filter(run.stamp::equals).isEmpty()) {
-                            return files.read(handle, offset, destination);
-                          }
-                          long inHead =
-                              Math.min(end - offset, head.byteSize() - offset % CHUNK_BYTES);
-                          MemorySegment.copy(head, offset % CHUNK_BYTES, destination, 0, inHead);
-                          MemorySegment.copy(tail, 0, destination, inHead, end - offset - inHead);
-                          return CompletableFuture.completedFuture(Result.ok((int) (end - offset)));
-                        }));
+    run.window.dropBefore(offset - CHUNK_BYTES);
+    var result =
+        run.window
+            .read(offset, destination)
+            .orElseGet(() -> readTimed(run, handle, offset, destination));
     if (run.slowReads >= SLOW_READS
         && (run.holdsData()
             || runs.values().stream().filter(Run::holdsData).count() < MAX_READERS)) {
-      fetchAhead(run, handle);
+      run.window.fetch(Math.ceilDiv(run.endOffset, CHUNK_BYTES) * CHUNK_BYTES, run.chunksAhead());
     }
     return result;
   }
 
-  /** Frees what was fetched for a handle. */
-  public void release(long handle) {
-    runs.remove(handle);
+  /** Reads for a Java stream: from its window if possible, and otherwise from the file. */
+  public CompletionStage<Result<Integer>> readStream(
+      long handle, Object stream, long offset, MemorySegment destination) {
+    long length = destination.byteSize();
+    if (length > CHUNK_BYTES) {
+      return readStream(handle, stream, offset, destination.asSlice(0, CHUNK_BYTES))
+          .thenCombine(
+              readStream(handle, stream, offset + CHUNK_BYTES, destination.asSlice(CHUNK_BYTES)),
+              (head, rest) ->
+                  head.equals(Result.ok(CHUNK_BYTES)) ? rest.map(n -> CHUNK_BYTES + n) : head);
+    }
+    // A short skip stays within the window.
+    Optional<Run> found =
+        continueRun(new Reader(handle, Optional.of(stream)), offset, length, CHUNK_BYTES);
+    if (found.isEmpty()) {
+      return streamFiles.read(handle, offset, destination);
+    }
+    Run run = found.get();
+    var result =
+        run.window
+            .read(offset, destination)
+            .orElseGet(() -> streamFiles.read(handle, offset, destination));
+    run.window.dropBefore(run.endOffset);
+    // Fetches would be wasted if the program reads only a header, or the file changes between
+    // reads.
+    if (run.readBytes > Math.max(length, MIN_READ_BYTES)
+        && run.window.chunkCount() <= run.chunksAhead()) {
+      fetchForStream(run);
+    }
+    return result;
   }
 
-  private Optional<Run> continueRun(long handle, long offset, long length) {
-    Optional<Object> stamp = files.stamp(handle);
-    long size = files.sizeBytes(handle);
-    Run run = runs.remove(handle);
-    if (stamp.isEmpty() || offset >= size || size <= CHUNK_BYTES || runs.size() >= MAX_RUNS) {
+  private void fetchForStream(Run run) {
+    run.sharesStreamBudget = true;
+    int streams = 0;
+    int held = 0;
+    for (Run other : runs.values()) {
+      if (other.sharesStreamBudget) {
+        streams++;
+        held += other.window.chunkCount();
+      }
+    }
+    int free = STREAM_CHUNKS - Math.max(held, streamFetchesInFlight);
+    int share = Math.clamp(STREAM_CHUNKS / Math.max(1, streams), 1, 1 + run.chunksAhead());
+    for (var fetch :
+        run.window.fetch(run.endOffset, Math.min(share, run.window.chunkCount() + free))) {
+      streamFetchesInFlight++;
+      var unused = fetch.thenRun(() -> streamFetchesInFlight--);
+    }
+  }
+
+  /** Frees what was fetched for a handle and its streams. */
+  public void release(long handle) {
+    runs.keySet().removeIf(reader -> reader.handle == handle);
+  }
+
+  /** Frees what was fetched for a stream. */
+  public void closeStream(long handle, Object stream) {
+    runs.remove(new Reader(handle, Optional.of(stream)));
+  }
+
+  private Optional<Run> continueRun(Reader reader, long offset, long length, long maxGapBytes) {
+    Files files = reader.stream.isPresent() ? streamFiles : mountFiles;
+    long smallFileBytes = reader.stream.isPresent() ? MIN_READ_BYTES : CHUNK_BYTES;
+    Optional<Object> stamp = files.stamp(reader.handle);
+    long size = files.sizeBytes(reader.handle);
+    Run run = runs.remove(reader);
+    if (stamp.isEmpty()
+        || offset < 0
+        || offset >= size
+        || size <= smallFileBytes
+        || runs.size() >= MAX_RUNS) {
       return Optional.empty();
     }
-    // The kernel's concurrent reads may arrive out of order.
     if (run == null
-        || !run.stamp.equals(stamp.get())
-        || Math.abs(offset - run.endOffset) > 4 * length) {
-      run = new Run(stamp.get(), size);
+        || !run.window.isFor(stamp.get(), size)
+        || Math.abs(offset - run.endOffset) > maxGapBytes) {
+      run = new Run(new ReadAheadWindow(files, reader.handle, stamp.get(), size));
     }
     run.endOffset = Math.max(run.endOffset, offset + length);
     run.readBytes += length;
-    run.chunks.headMap(offset / CHUNK_BYTES - 1).clear();
-    runs.put(handle, run);
-    active.add(handle);
+    run.isActive = true;
+    runs.put(reader, run);
     scheduleSweep();
     return Optional.of(run);
   }
@@ -166,45 +224,15 @@ public final class SequentialReadAhead {
     // other.
     run.timedBytesInFlight += destination.byteSize();
     long slowNanos = SLOW_NANOS * Math.ceilDiv(run.timedBytesInFlight, CHUNK_BYTES);
-    return files
+    return mountFiles
         .read(handle, offset, destination)
         .thenApply(
             result -> {
               run.timedBytesInFlight -= destination.byteSize();
               run.slowReads++;
-              run.isNear |= run.chunks.isEmpty() && timer.nanos() - start < slowNanos;
+              run.isNear |= !run.holdsData() && timer.nanos() - start < slowNanos;
               return result;
             });
-  }
-
-  /**
-   * Stays at most twice as far ahead as the run is long, so that a program that stops early wastes
-   * little.
-   */
-  private void fetchAhead(Run run, long handle) {
-    long size = run.sizeBytes;
-    long first = Math.ceilDiv(run.endOffset, CHUNK_BYTES);
-    long below =
-        Math.min(
-            Math.ceilDiv(size, CHUNK_BYTES),
-            first + Math.min(MAX_CHUNKS_AHEAD, Math.ceilDiv(2 * run.readBytes, CHUNK_BYTES)));
-    for (long chunk = first; chunk < below; chunk++) {
-      if (!run.chunks.containsKey(chunk)) {
-        MemorySegment data =
-            MemorySegment.ofArray(
-                new byte[(int) Math.min(CHUNK_BYTES, size - chunk * CHUNK_BYTES)]);
-        run.chunks.put(
-            chunk,
-            files
-                .read(handle, chunk * CHUNK_BYTES, data)
-                .handle(
-                    (result, failure) ->
-                        result instanceof Result.Ok<Integer>(Integer bytes)
-                                && bytes == data.byteSize()
-                            ? data
-                            : MemorySegment.NULL));
-      }
-    }
   }
 
   private void scheduleSweep() {
@@ -214,8 +242,8 @@ public final class SequentialReadAhead {
           IDLE,
           () -> {
             isSweepScheduled = false;
-            runs.keySet().retainAll(active);
-            active.clear();
+            runs.values().removeIf(run -> !run.isActive);
+            runs.values().forEach(run -> run.isActive = false);
             scheduleSweep();
           });
     }

@@ -73,6 +73,14 @@ public final class SnapshotFileHandles {
         attributes(handle), file -> data.read(snapshotOf(handle), file, offset, destination));
   }
 
+  /** Returns 0 if the size is unknown. */
+  public long sizeBytes(long handle) {
+    return Optional.ofNullable(files.get(handle))
+        .flatMap(OpenFile::attributes)
+        .map(Attributes::sizeBytes)
+        .orElse(0L);
+  }
+
   /** Finds the next hole or data, like lseek(2). */
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
     return AsyncResultCombinators.then(

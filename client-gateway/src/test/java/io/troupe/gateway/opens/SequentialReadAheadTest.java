@@ -48,10 +48,10 @@ class SequentialReadAheadTest {
     @Override
     public CompletionStage<Result<Integer>> read(
         long handle, long offset, MemorySegment destination) {
-      int length = (int) Math.min(destination.byteSize(), SIZE - offset);
+      int length = Math.clamp(SIZE - offset, 0, (int) destination.byteSize());
       fetchedBytes += length;
       boolean fails = failsChunks && length > READ;
-      if (!fails) {
+      if (!fails && length > 0) {
         MemorySegment.copy(MemorySegment.ofArray(content), offset, destination, 0, length);
       }
       CompletableFuture<Result<Integer>> reply = new CompletableFuture<>();
@@ -79,7 +79,7 @@ class SequentialReadAheadTest {
   }
 
   private final DistantFile file = new DistantFile();
-  private final SequentialReadAhead readAhead = new SequentialReadAhead(file, file);
+  private final SequentialReadAhead readAhead = new SequentialReadAhead(file, file, file);
 
   SequentialReadAheadTest() {
     new Random(1).nextBytes(file.content);
@@ -210,5 +210,69 @@ class SequentialReadAheadTest {
     file.timers.remove().run();
     assertThat(file.timers).isEmpty();
     assertThat(isReadAheadFor(103)).isTrue();
+  }
+
+  private void assertStreams(Object stream, int from, int to, int readBytes) {
+    for (int offset = from; offset < to; offset += readBytes) {
+      byte[] into = new byte[readBytes];
+      var read =
+          readAhead
+              .readStream(1, stream, offset, MemorySegment.ofArray(into))
+              .toCompletableFuture();
+      for (int i = 0; i < 2 && !read.isDone(); i++) {
+        file.deliver();
+      }
+      int length = Math.min(readBytes, SIZE - offset);
+      assertThat(read.resultNow().orThrow()).isEqualTo(length);
+      assertThat(Arrays.mismatch(into, 0, length, file.content, offset, offset + length))
+          .isNegative();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {8192, 100_001, 1 << 20, 3_000_000})
+  void aStreamOfANearFileTakesFewRoundTripsAndFetchesEachByteOnce(int readBytes) {
+    file.latency = Duration.ZERO;
+
+    assertStreams("a", 777, SIZE, readBytes);
+
+    assertThat(file.roundTrips).isLessThanOrEqualTo(5 + (64 << 10) / readBytes);
+    assertThat(file.fetchedBytes).isEqualTo(SIZE - 777);
+  }
+
+  @Test
+  void aStreamThatReadsAHeaderFetchesNothingElse() {
+    assertStreams("a", 0, 16_384, 8192);
+
+    assertThat(file.fetchedBytes).isEqualTo(16_384);
+  }
+
+  @Test
+  void aStreamSurvivesSkipsChangesAndFailedFetches() {
+    assertStreams("a", 0, 10 * READ, READ);
+    assertStreams("a", 13 * READ + 1, 20 * READ, READ);
+
+    new Random(2).nextBytes(file.content);
+    file.stamp = Optional.of(1);
+    assertStreams("a", 20 * READ + 1, 30 * READ, READ);
+
+    file.failsChunks = true;
+    assertStreams("a", 50 * READ, SIZE, READ);
+  }
+
+  @Test
+  void streamsShareOneBudgetAndReturnItWhenClosed() {
+    int chunk = SequentialReadAhead.CHUNK_BYTES;
+    int streams = SequentialReadAhead.STREAM_CHUNKS + 1;
+    for (int stream = 0; stream < streams; stream++) {
+      assertStreams(stream, 0, chunk, chunk / 2);
+    }
+    assertThat(file.fetchedBytes / chunk - streams).isEqualTo(SequentialReadAhead.STREAM_CHUNKS);
+
+    readAhead.closeStream(1, 0);
+    file.fetchedBytes = 0;
+    assertStreams("late", 0, chunk, chunk / 2);
+
+    assertThat(file.fetchedBytes).isEqualTo(2L * chunk);
   }
 }

@@ -17,12 +17,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystemAlreadyExistsException;
 import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Arrays;
@@ -152,6 +155,29 @@ final class NioFileSystemIntegrationTest {
 
       assertThat(Files.exists(home.getPath("/tree"))).isFalse();
     }
+  }
+
+  @Test
+  void aStreamSeesWritesAndTruncatesWithinItsReadAhead() throws IOException {
+    int mib = 1 << 20;
+    byte[] bytes = new byte[6 * mib];
+    new Random(1).nextBytes(bytes);
+    Path file = Files.write(home.getPath("/read-ahead"), bytes);
+    try (InputStream in = Files.newInputStream(file);
+        FileChannel writer = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      assertThat(in.readNBytes(mib)).isEqualTo(Arrays.copyOf(bytes, mib));
+
+      bytes[mib + 5]++;
+      writer.write(ByteBuffer.wrap(bytes, mib + 5, 1), mib + 5);
+      assertThat(in.readNBytes(mib)).isEqualTo(Arrays.copyOfRange(bytes, mib, 2 * mib));
+
+      writer.truncate(2 * mib + 9);
+      assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(bytes, 2 * mib, 2 * mib + 9));
+
+      writer.write(ByteBuffer.wrap(new byte[] {7}), 2 * mib + 9);
+      assertThat(in.readAllBytes()).containsExactly(7);
+    }
+    Files.delete(file);
   }
 
   private static void streams(TroupeVolume volume) throws IOException {
