@@ -312,12 +312,12 @@ class SnapshotParticipantTest {
 
   @Test
   void pollsOnlyAfterTheClusterIsUpgraded() {
-    protocol--;
+    protocol = ProtocolVersions.RELEASE_0_2;
     change("a").complete(Done.DONE);
     assertThat(started).containsExactly("a");
     assertThat(requests).isEmpty();
 
-    protocol++;
+    protocol = ProtocolVersions.RELEASE_0_3;
     change("b").complete(Done.DONE);
 
     assertThat(requests).hasSize(1);
