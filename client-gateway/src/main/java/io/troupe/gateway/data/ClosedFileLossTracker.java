@@ -27,7 +27,7 @@ final class ClosedFileLossTracker {
   private UnsyncedLog log = UnsyncedLog.NONE;
   private boolean failsVolumeSync;
 
-  private long volumeLossesTaken;
+  
 
   UnsyncedLog log() {
     return log;
@@ -117,11 +117,8 @@ final class ClosedFileLossTracker {
   boolean takeVolumeLoss() {
     boolean fails = failsVolumeSync && hasLosses();
     failsVolumeSync = false;
-    volumeLossesTaken += fails ? 1 : 0;
     return fails;
   }
 
-  long volumeLossesTaken() {
-    return volumeLossesTaken;
-  }
+  
 }

@@ -130,11 +130,6 @@ public final class FileFlusher {
     return closedFileLosses.takeVolumeLoss();
   }
 
-  /** How often {@link #takeVolumeLoss} has returned true. */
-  public long volumeLossesTaken() {
-    return closedFileLosses.volumeLossesTaken();
-  }
-
   /** The files that have to be reopened, so that the dead process's unsynced writes are checked. */
   public List<Long> inheritedInodes() {
     return closedFileLosses.inheritedInodes();

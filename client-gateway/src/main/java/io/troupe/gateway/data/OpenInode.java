@@ -345,19 +345,19 @@ public final class OpenInode {
   public Result<Done> withUnreportedLoss(Result<Done> result) {
     return withWriteError(
         content.logged().takeUnreportedLoss()
-            ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + file)
+            ? lostWrites("file " + file)
             : result);
   }
 
-  /** Returns whether there is a loss that neither a program nor a sync of the volume has seen. */
-  public boolean hasVolumeLoss() {
-    return hasUnreportedLoss() && losses() > lossesAtVolumeSync;
-  }
+  /** Returns the error that reports lost writes. */
+public static <T> Result<T> lostWrites(String what) {
+return Result.failed(Errno.EIO, "an OSD has lost writes to " + what);
+}
 
-  /** Returns and clears {@link #hasVolumeLoss}. */
-  public boolean takeVolumeLoss() {
-    boolean isNew = hasVolumeLoss();
-    lossesAtVolumeSync = losses();
+/** Returns and clears whether there is a loss that no program or volume sync has seen. */
+public boolean takeVolumeLoss() {
+boolean isNew = hasUnreportedLoss() && losses() > lossesAtVolumeSync;
+lossesAtVolumeSync = losses();
     return isNew;
   }
 

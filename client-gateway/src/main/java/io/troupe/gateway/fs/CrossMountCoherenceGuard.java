@@ -82,6 +82,6 @@ record CrossMountCoherenceGuard(
             reported ->
                 open.losses() == losses
                     ? done
-                    : Result.failed(Errno.EIO, "an OSD has lost writes to file " + open.file()));
+                    : OpenInode.lostWrites("file " + open.file()));
   }
 }

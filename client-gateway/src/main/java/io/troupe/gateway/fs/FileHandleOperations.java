@@ -299,16 +299,19 @@ record FileHandleOperations(
                         ? FlushDurabilityLevel.STABLE
                         : FlushDurabilityLevel.FSYNC)
                 .thenApply(open::withUnreportedLoss);
-    return synced.thenApply(r -> flush.takeLoss(file) ? lostWrites("file " + file) : r);
+    return synced.thenApply(r -> flush.takeLoss(file) ? OpenInode.lostWrites("file " + file) : r);
   }
 
-  private static Result<Done> lostWrites(String what) {
-    return Result.failed(Errno.EIO, "an OSD has lost writes to " + what);
-  }
+  /**
+ * The outcome of a sync of all files.
+ *
+ * @param hasFoundLoss whether writes are lost, which later syncs do not report again
+ */
+record SyncOutcome(Result<Done> result, boolean hasFoundLoss) {}
 
-  /** Makes all of this client's writes durable. Reports, once, losses that no program has seen. */
-  CompletionStage<Result<Done>> sync() {
-    return flushAll(
+/** Makes all of this client's writes durable. Reports, once, losses that no program has seen. */
+CompletionStage<SyncOutcome> sync() {
+return flushAll(
             open ->
                 flush
                     .flush(open, FlushDurabilityLevel.FSYNC)
@@ -319,10 +322,11 @@ record FileHandleOperations(
               for (OpenInode open : files.all()) {
                 isLost |= open.takeVolumeLoss();
               }
-              return isLost && synced instanceof Result.Ok<Done>
-                  ? lostWrites(
+              Result<Done> result = isLost && synced instanceof Result.Ok<Done>
+                  ? OpenInode.lostWrites(
                       "some files; see event=unsynced-writes-lost and event=buffered-writes-lost in the client's log")
                   : synced;
+return new SyncOutcome(result, isLost);
             });
   }
 

@@ -1,4 +1,5 @@
 package io.troupe.gateway.fs;
+import io.troupe.actors.errors.Errno;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.both;
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
@@ -61,39 +62,23 @@ record FsyncOperations(
 
   /** Syncs the metadata after the data, even if that has failed. */
   CompletionStage<Result<Done>> syncVolume() {
-    var data = syncData();
+    var data = calls.sync().thenApply(this::countLoss);
     var metadata = data.thenCompose(synced -> syncMetadata());
     return both(data, metadata).thenApply(this::withRefusals);
   }
 
-  private CompletionStage<Result<Done>> syncData() {
-    List<OpenInode> open = List.copyOf(files.all());
-    boolean hasLoss = open.stream().anyMatch(OpenInode::hasVolumeLoss);
-    long before = dataLosses(open);
-    return calls
-        .sync()
-        .thenApply(
-            result -> {
-              if (result instanceof Result.Failed<Done>
-                  && (hasLoss || dataLosses(open) != before)) {
-                lossesFound.incrementAndGet();
-              }
-              return result;
-            });
-  }
+  private Result<Done> countLoss(FileHandleOperations.SyncOutcome outcome) {
+if (outcome.hasFoundLoss()) { lossesFound.incrementAndGet(); }
+return outcome.result();
+}
 
-  private long dataLosses(List<OpenInode> open) {
-    return flush.volumeLossesTaken() + open.stream().mapToLong(OpenInode::losses).sum();
-  }
+private Result<Done> withRefusals(Result<Done> synced) {
+if (synced instanceof Result.Failed<Done> || !refusals.takeVolumeRefusal()) { return synced; }
+lossesFound.incrementAndGet();
+return Result.failed(Errno.EIO, "the MRC has refused buffered changes; see event=conflict in the mount's log");
+}
 
-  private Result<Done> withRefusals(Result<Done> synced) {
-    long before = refusals.syncedBatches();
-    Result<Done> result = refusals.volumeSynced(synced);
-    lossesFound.addAndGet(refusals.syncedBatches() - before);
-    return result;
-  }
-
-  CompletionStage<Result<Done>> syncMetadata() {
+CompletionStage<Result<Done>> syncMetadata() {
     return map(partitions.askAll(mrc::sync), all -> Done.DONE);
   }
 }

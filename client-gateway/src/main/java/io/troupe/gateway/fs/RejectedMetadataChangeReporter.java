@@ -100,18 +100,10 @@ final class RejectedMetadataChangeReporter {
         : result;
   }
 
-  /** The number of refusals that syncs of the volume have reported. */
-  long syncedBatches() {
-    return syncedBatches;
-  }
-
   /** A sync of the whole volume reports each refusal once, and leaves the inodes' errors. */
-  Result<Done> volumeSynced(Result<Done> result) {
-    if (result instanceof Result.Failed<Done> || syncedBatches == refused.batches()) {
-      return result;
-    }
+  boolean takeVolumeRefusal() {
+boolean isNew = syncedBatches != refused.batches();
     syncedBatches = refused.batches();
-    return Result.failed(
-        Errno.EIO, "the MRC has refused buffered changes; see event=conflict in the mount's log");
-  }
+    return isNew;
+}
 }

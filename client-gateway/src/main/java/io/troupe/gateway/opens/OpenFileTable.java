@@ -107,7 +107,7 @@ public final class OpenFileTable {
           () -> mailbox.run(() -> lossesReported(handleState, losses, clearsError)));
     }
     return isUnreported && flushed instanceof Result.Ok<Done>
-        ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + handleState.file.file())
+        ? OpenInode.lostWrites("file " + handleState.file.file())
         : flushed;
   }
 
