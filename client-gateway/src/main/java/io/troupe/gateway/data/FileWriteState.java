@@ -21,10 +21,8 @@ import java.util.function.Supplier;
  * The client's state of an open file that the cluster may not have yet: the size and time of its
  * writes, and the OSDs that have not synced them. It has no futures, clock or I/O.
  *
- * <p>Thread-safe, because FUSE threads call {@link #overlay}, {@link #written}, {@link #isClean}
- * and {@link #writesDone} outside the gateway actor, and {@code overlay} changes the state. The
- * fields that every read and write needs are readable without locking.
- */
+ * <p>Confined to the gateway actor. Other threads read only the immutable {@link #published} state.
+*/
 public final class FileWriteState {
   private static final int SETUID_SETGID = 06000;
 
@@ -52,17 +50,17 @@ public final class FileWriteState {
 
   private final FlushSafetyRules rules;
   private ReplicaLocationList xlocs;
-  private volatile long sizeBytes;
-  private volatile int truncateEpoch;
+  private long sizeBytes;
+  private int truncateEpoch;
 
   /** The newest truncate epoch that all OSDs are known to have applied. Writes carry it. */
   private int completedEpoch;
 
   /** Some OSD may still have to truncate the data beyond this offset. */
-  private volatile long readLimitBytes;
+  private long readLimitBytes;
 
   /** The location or the truncate epoch may be outdated; see {@link #invalidateLocation}. */
-  private volatile boolean needsDescription;
+  private boolean needsDescription;
 
   private FileTime mtime;
 
@@ -100,7 +98,7 @@ public final class FileWriteState {
   private long inFlightEndOffset;
 
   /** There are buffered writes that no OSD has acknowledged. */
-  private volatile boolean hasBufferedWrites;
+  private boolean hasBufferedWrites;
 
   /** The only buffered write carries the sync of an fsync. */
   private boolean hasAttachedSync;
@@ -123,7 +121,9 @@ public final class FileWriteState {
   private int losses;
 
   /** Rebuilt when a component changes, so that reads and writes share one instance. */
-  private volatile Target target;
+  private Target target;
+
+private volatile PublishedFileState published;
 
   FileWriteState(AttributesAndLayout d, FlushSafetyRules rules) {
     this(d, rules, () -> UnsyncedLog.NONE);
@@ -149,7 +149,18 @@ public final class FileWriteState {
     this.lastSeenCtime = changedAt;
     this.privileged = isPrivileged(d.attributes());
     this.target = newTarget();
+    this.published = currentState();
   }
+
+  /** Any thread may call this. */
+  public PublishedFileState published() { return published; }
+
+  private PublishedFileState currentState() {
+    return new PublishedFileState(truncateEpoch, sizeBytes, writtenRuns.gaplessFrom(sizeBytes), mtime, writtenAt, sizeUnreported || mtimeUnreported || reporting, writesDone == 0 && isClean());
+  }
+
+  /** Ends every method that can change the {@link #currentState}. */
+  private void publish() { published = currentState(); }
 
   private static boolean isPrivileged(Attributes a) {
     return (a.mode() & SETUID_SETGID) != 0;
@@ -200,7 +211,7 @@ public final class FileWriteState {
    * for a while that the file is open, so that its data may have been migrated without a trace, and
    * after a truncate whose outcome is unknown.
    */
-  public synchronized void invalidateLocation() {
+  public void invalidateLocation() {
     needsDescription = true;
     target = newTarget();
   }
@@ -217,7 +228,7 @@ public final class FileWriteState {
    *
    * @return its modification time; empty if it must not overtake a truncate or a synchronous write
    */
-  synchronized Optional<FileTime> writeBuffered(Target to, long endOffset, FileTime now) {
+  Optional<FileTime> writeBuffered(Target to, long endOffset, FileTime now) {
     if (truncatesInFlight > 0
         || writesInFlight > 0
         || !target.ready()
@@ -226,15 +237,17 @@ public final class FileWriteState {
     }
     buffer(endOffset);
     touch(now);
+    publish();
     return Optional.of(mtime);
   }
 
   /** Counts the buffered writes of a dead process. */
-  synchronized void writesRecovered(int epoch, long endOffset, FileTime time) {
+  void writesRecovered(int epoch, long endOffset, FileTime time) {
     if (epoch == truncateEpoch && endOffset > sizeBytes && time.compareTo(mtime) > 0) {
       mtime = time;
     }
     buffer(epoch == truncateEpoch ? endOffset : 0);
+    publish();
   }
 
   private void buffer(long endOffset) {
@@ -254,37 +267,39 @@ public final class FileWriteState {
   }
 
   /** The OSDs have all writes that were made while the file had at most that size. */
-  synchronized void bufferedFrom(long limitBytes) {
+  void bufferedFrom(long limitBytes) {
     reportLimitBytes = limitBytes;
   }
 
-  synchronized void syncAttached() {
+  void syncAttached() {
     hasAttachedSync = true;
   }
 
   /** Returns and clears whether {@link #syncAttached} was called for the buffered writes. */
-  synchronized boolean takeAttachedSync() {
+  boolean takeAttachedSync() {
     boolean isAttached = hasAttachedSync;
     hasAttachedSync = false;
     return isAttached;
   }
 
-  synchronized void bufferDrained() {
+  void bufferDrained() {
     hasAttachedSync = false;
     hasBufferedWrites = false;
     reportLimitBytes = Long.MAX_VALUE;
+    publish();
   }
 
   /** Buffered writes are lost: the file does not grow by them. */
-  synchronized void bufferDiscarded(int epoch, long sizeBeforeBytes) {
+  void bufferDiscarded(int epoch, long sizeBeforeBytes) {
     if (epoch == truncateEpoch) {
       sizeBytes = Math.max(confirmedBytes, Math.min(sizeBytes, sizeBeforeBytes));
       writtenRuns.truncate(sizeBytes);
     }
+    publish();
   }
 
   /** The size that the MRC may learn now. */
-  synchronized long reportableBytes() {
+  long reportableBytes() {
     return Math.min(sizeBytes, Math.max(confirmedBytes, reportLimitBytes));
   }
 
@@ -296,7 +311,7 @@ public final class FileWriteState {
    * @return false if the write must wait, because it ends beyond the written size that a running
    *     truncate has declared
    */
-  synchronized boolean beginWrite(Collection<OsdId> osds, long endOffset) {
+  boolean beginWrite(Collection<OsdId> osds, long endOffset) {
     if (truncatesInFlight > 0
         && endOffset > writtenBytes()
         && rules.isEnabled(FlushSafetyRules.Rule.WAIT_FOR_TRUNCATE)) {
@@ -305,6 +320,7 @@ public final class FileWriteState {
     writesInFlight++;
     inFlightEndOffset = Math.max(inFlightEndOffset, endOffset);
     osds.forEach(osd -> unsynced.putIfAbsent(osd, UnsyncedWriteSummary.UNACKNOWLEDGED));
+    publish();
     return true;
   }
 
@@ -333,7 +349,7 @@ public final class FileWriteState {
    * Records an acknowledged part of a write. Only this process can replay a copy that is not
    * journaled.
    */
-  synchronized void acknowledged(
+  void acknowledged(
       OsdId osd, long incarnation, boolean isReplayable, boolean isJournaled) {
     if (!isJournaled) {
       logged.add(osd, incarnation);
@@ -347,8 +363,9 @@ public final class FileWriteState {
   }
 
   /** Marks writes as still to be synced, as after a sync that failed or timed out. */
-  synchronized void markUnsynced(OsdId osd, UnsyncedWriteSummary writes) {
+  void markUnsynced(OsdId osd, UnsyncedWriteSummary writes) {
     unsynced.merge(osd, writes, UnsyncedWriteSummary::merge);
+    publish();
   }
 
   /**
@@ -358,7 +375,7 @@ public final class FileWriteState {
    * @param succeeded whether all OSDs acknowledged it
    * @return false if a flush has meanwhile reported a loss, which may include this write
    */
-  synchronized boolean endWrite(Target to, long endOffset, boolean succeeded, FileTime now) {
+  boolean endWrite(Target to, long endOffset, boolean succeeded, FileTime now) {
     boolean lost =
         losses != to.losses() && rules.isEnabled(FlushSafetyRules.Rule.TELL_WRITES_OF_A_LOSS);
     if (succeeded && !lost) {
@@ -376,6 +393,7 @@ public final class FileWriteState {
     if (writesInFlight == 0) {
       inFlightEndOffset = 0;
     }
+    publish();
     return !lost;
   }
 
@@ -397,7 +415,7 @@ public final class FileWriteState {
   }
 
   /** Returns the latest ctime that the MRC has returned. */
-  public synchronized FileTime changedAt() {
+  public FileTime changedAt() {
     return changedAt;
   }
 
@@ -405,11 +423,11 @@ public final class FileWriteState {
    * Counts the MRC's replies with another ctime or a greater size. A file can grow without a new
    * ctime.
    */
-  public synchronized long observedChanges() {
+  public long observedChanges() {
     return observedChanges;
   }
 
-  public synchronized long writesDone() {
+  public long writesDone() {
     return writesDone;
   }
 
@@ -417,7 +435,7 @@ public final class FileWriteState {
    * Records that an OSD has lost writes. Writes in flight fail too, because that OSD may already
    * have acknowledged a part of them.
    */
-  synchronized void recordLoss() {
+  void recordLoss() {
     logged.lost(++losses);
     target = newTarget();
   }
@@ -433,7 +451,7 @@ public final class FileWriteState {
    *
    * @return whether the file is known to have privileges, which the MRC must then clear first
    */
-  public synchronized boolean requestPrivilegeClear() {
+  public boolean requestPrivilegeClear() {
     clearsPrivileges = true;
     return privileged;
   }
@@ -441,23 +459,24 @@ public final class FileWriteState {
   // ---- holes
 
   /** Records a range that a successful or buffered write has filled. */
-  synchronized void filled(int epoch, long offset, long endOffset) {
+  void filled(int epoch, long offset, long endOffset) {
     if (epoch == truncateEpoch) {
       writtenRuns.add(offset, endOffset);
     }
+    publish();
   }
 
   /** Whether only the MRC can tell if an unwritten byte at the offset is a hole or lost data. */
-  synchronized boolean mayBeLost(long offset) {
+  boolean mayBeLost(long offset) {
     return offset < Math.min(confirmedBytes, holesFromBytes)
         && rules.isEnabled(FlushSafetyRules.Rule.DETECT_LOST_DATA);
   }
 
-  synchronized boolean hasAnnouncedHoles(int epoch) {
+  boolean hasAnnouncedHoles(int epoch) {
     return holesAnnouncedEpoch == epoch || !rules.isEnabled(FlushSafetyRules.Rule.ANNOUNCE_HOLES);
   }
 
-  synchronized void holesAnnounced(int epoch) {
+  void holesAnnounced(int epoch) {
     holesAnnouncedEpoch = epoch;
   }
 
@@ -468,7 +487,7 @@ public final class FileWriteState {
   // ---- MRC requests and replies
 
   /** Merges the MRC's description of the file into this state. */
-  public synchronized void applyDescription(AttributesAndLayout d) {
+  public void applyDescription(AttributesAndLayout d) {
     applyAttributes(d.attributes());
     if (!d.truncatePending()) {
       completedEpoch = Math.max(completedEpoch, d.attributes().truncateEpoch());
@@ -505,49 +524,40 @@ public final class FileWriteState {
   }
 
   /** Adopts the MRC's size and truncate epoch if they are newer. */
-  synchronized void applyAttributes(Attributes a) {
+  void applyAttributes(Attributes a) {
+assert published.equals(currentState()) : "a change was not published";
     applyTruncate(a);
     if (a.truncateEpoch() == truncateEpoch) {
       sizeBytes = Math.max(sizeBytes, a.sizeBytes());
       confirmedBytes = Math.max(confirmedBytes, a.sizeBytes());
     }
+    publish();
   }
 
   /** The attributes as this client must see them. */
-  public synchronized Attributes overlay(Attributes a) {
+  public Attributes overlay(Attributes a) {
     applyAttributes(a);
-    boolean ahead =
-        sizeUnreported
-            || mtimeUnreported
-            || reporting
-            || a.truncateEpoch() < truncateEpoch
-            || (mtime.equals(writtenAt) && a.ctime().compareTo(writtenAt) < 0);
-    if (!ahead && a.sizeBytes() == sizeBytes) {
-      return a;
-    }
-    FileTime m = ahead ? mtime : a.mtime();
-    FileTime c = m.compareTo(a.ctime()) > 0 ? m : a.ctime();
-    return a.withSize(sizeBytes, truncateEpoch).withTimes(a.atime(), m, c);
-  }
+    return published.overlay(a);
+}
 
-  /**
+/**
    * Registers a truncate before it is sent.
    *
    * @return the end of this client's completed and running writes; data beyond it is discarded even
    *     if the file grows
    */
-  public synchronized long beginTruncate() {
+  public long beginTruncate() {
     truncatesInFlight++;
     return writtenBytes();
   }
 
   /** Ends a truncate, whatever its outcome. */
-  public synchronized void endTruncate() {
+  public void endTruncate() {
     truncatesInFlight--;
   }
 
   /** Records a chmod, whose privileges earlier writes must not clear. */
-  public synchronized void onModeSet() {
+  public void onModeSet() {
     clearsPrivileges = false;
   }
 
@@ -557,23 +567,24 @@ public final class FileWriteState {
    * @param writes the count of completed writes when the request was sent; later writes take
    *     precedence
    */
-  public synchronized void onTimesSet(Attributes a, long writes) {
+  public void onTimesSet(Attributes a, long writes) {
     changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
     if (writes == writesDone) {
       mtime = a.mtime();
       mtimeUnreported = false;
     }
+    publish();
   }
 
   // ---- flushing
 
   /** Nothing is left to be flushed or reported. */
-  public synchronized boolean isClean() {
+  public boolean isClean() {
     return unsynced.isEmpty() && !hasBufferedWrites && !hasReport() && writesInFlight == 0;
   }
 
   /** Returns the OSDs that have objects within the file's known size. */
-  synchronized List<OsdId> osdsWithData() {
+  List<OsdId> osdsWithData() {
     ReplicaLocation replica = xlocs.first();
     long object = replica.striping().objectSizeBytes();
     long columns = Math.min(replica.osds().size(), (sizeBytes + object - 1) / object);
@@ -581,14 +592,15 @@ public final class FileWriteState {
   }
 
   /** A dead process has written to the file, so the next close has to reach all of its OSDs. */
-  public synchronized void inheritUnsynced() {
+  public void inheritUnsynced() {
     osdsWithData().forEach(osd -> unsynced.putIfAbsent(osd, UnsyncedWriteSummary.UNACKNOWLEDGED));
+    publish();
   }
 
   /**
    * Takes over a size that a dead process has reported, and reports it again if the MRC lacks it.
    */
-  synchronized void inheritSize(UnsyncedLog.ReportedSize size) {
+  void inheritSize(UnsyncedLog.ReportedSize size) {
     if (size.truncateEpoch() != truncateEpoch) {
       return;
     }
@@ -598,36 +610,38 @@ public final class FileWriteState {
       mtime = size.mtime().compareTo(mtime) > 0 ? size.mtime() : mtime;
       sizeUnreported = true;
     }
+    publish();
   }
 
-  /** The size and modification time after all writes so far, whether reported or not. */
-  public synchronized Succession.Written written() {
-    return writtenUpTo(sizeBytes);
+  /** The size and modification time after all writes so far. Any thread may call this. */
+  public Succession.Written written() {
+    return published.written();
   }
 
   /** Like {@link #written}, as if the file ended at the offset. */
-  public synchronized Succession.Written writtenUpTo(long endOffset) {
+  public Succession.Written writtenUpTo(long endOffset) {
     return new Succession.Written(
         truncateEpoch, endOffset, mtime, Optional.of(writtenRuns.gaplessFrom(endOffset)));
   }
 
-  synchronized boolean hasUnsynced(OsdId osd) {
+  boolean hasUnsynced(OsdId osd) {
     return unsynced.containsKey(osd);
   }
 
   /** Whether a report would include the size of all writes so far. */
-  synchronized boolean isSizeReportable() {
+  boolean isSizeReportable() {
     return reportableBytes() == sizeBytes;
   }
 
   /** Removes and returns the unsynced writes. Later acknowledgements belong to the next flush. */
-  synchronized Map<OsdId, UnsyncedWriteSummary> takeUnsynced() {
+  Map<OsdId, UnsyncedWriteSummary> takeUnsynced() {
     Map<OsdId, UnsyncedWriteSummary> snapshot = new HashMap<>(unsynced);
     unsynced.clear();
+    publish();
     return snapshot;
   }
 
-  synchronized boolean hasReport() {
+  boolean hasReport() {
     return sizeUnreported || mtimeUnreported || mark.exists();
   }
 
@@ -635,12 +649,12 @@ public final class FileWriteState {
    * Returns the report that the MRC may lack, limited to the data on the OSDs. A flush must still
    * report it, and may be doing so.
    */
-  synchronized Optional<SizeReport> reportForPublish() {
+  Optional<SizeReport> reportForPublish() {
     return hasReport() || reporting ? Optional.of(report(false, false)) : Optional.empty();
   }
 
   /** Like {@link #reportForPublish}, but also includes a pending request to clear privileges. */
-  synchronized Optional<SizeReport> reportForRecall() {
+  Optional<SizeReport> reportForRecall() {
     return hasReport() || reporting
         ? Optional.of(report(clearsPrivileges, false))
         : Optional.empty();
@@ -659,7 +673,7 @@ public final class FileWriteState {
    *
    * @param writes the count of completed writes before the report was taken
    */
-  synchronized Done onRecallReported(long writes, Optional<SizeReport> report) {
+  Done onRecallReported(long writes, Optional<SizeReport> report) {
     report.flatMap(SizeReport::removesMark).ifPresent(mark::wasRemoved);
     long reportedBytes = report.map(SizeReport::sizeBytes).orElse(0L);
     if (writes == writesDone && writesInFlight == 0 && reportedBytes >= sizeBytes) {
@@ -667,6 +681,7 @@ public final class FileWriteState {
       mtimeUnreported = false;
       clearsPrivileges = false;
     }
+    publish();
     return Done.DONE;
   }
 
@@ -675,12 +690,13 @@ public final class FileWriteState {
    *
    * @param marks whether the report sets a size mark
    */
-  synchronized SizeReport takeReport(boolean marks) {
+  SizeReport takeReport(boolean marks) {
     SizeReport report = report(clearsPrivileges, marks);
     clearsPrivileges = false;
     sizeUnreported = report.sizeBytes() < sizeBytes;
     mtimeUnreported = false;
     reporting = true;
+    publish();
     return report;
   }
 
@@ -689,16 +705,17 @@ public final class FileWriteState {
    *
    * @param lease the file's delegation, with the attributes in the MRC's reply
    */
-  synchronized void onReported(SizeReport report, DirtyFileSizeFlag.Lease lease) {
+  void onReported(SizeReport report, DirtyFileSizeFlag.Lease lease) {
     reporting = false;
     report.removesMark().ifPresent(mark::wasRemoved);
     if (report.setsMark().isPresent() && report.truncateEpoch() == truncateEpoch) {
       mark.wasSet(report, lease);
     }
+    publish();
   }
 
   /** Makes a failed report pending again. */
-  synchronized void onReportFailed(SizeReport report) {
+  void onReportFailed(SizeReport report) {
     reporting = false;
     var unused = mark.remove();
     clearsPrivileges |= report.clearPrivileges();
@@ -707,25 +724,27 @@ public final class FileWriteState {
       sizeUnreported = true;
       mtimeUnreported = true;
     }
+    publish();
   }
 
   /**
    * Checks the MRC's attributes after a sync. Returns true if the MRC has lost the size, which must
    * then be reported again.
    */
-  synchronized boolean detectLostSize(Attributes a) {
+  boolean detectLostSize(Attributes a) {
     boolean isSizeLost = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
     sizeUnreported |= isSizeLost;
+    publish();
     return isSizeLost;
   }
 
   // ---- fsyncs that bypass the MRC
 
-  synchronized boolean hasValidMark(Optional<DirtyFileSizeFlag.Lease> lease) {
+  boolean hasValidMark(Optional<DirtyFileSizeFlag.Lease> lease) {
     return mark.isValid(lease);
   }
 
-  synchronized boolean isMarkInUse(Optional<DirtyFileSizeFlag.Lease> lease) {
+  boolean isMarkInUse(Optional<DirtyFileSizeFlag.Lease> lease) {
     return mark.isInUse(lease);
   }
 
@@ -733,21 +752,21 @@ public final class FileWriteState {
    * The modification time for a write that carries its sync, if the file has a size mark. The MRC
    * takes a size that it recovers from the OSDs as gapless, so a new gap needs a report.
    */
-  synchronized Optional<FileTime> mtimeForOsd() {
+  Optional<FileTime> mtimeForOsd() {
     return mark.isConfirmedUpTo(writtenRuns.gaplessFrom(sizeBytes))
         ? Optional.of(mtime)
         : Optional.empty();
   }
 
   /** Records that an OSD has synced a write that carried its sync and modification time. */
-  synchronized void syncedAtOsd(int epoch, long endOffset, FileTime time) {
+  void syncedAtOsd(int epoch, long endOffset, FileTime time) {
     if (epoch == truncateEpoch) {
       mark.synced(endOffset, time);
     }
   }
 
   /** Whether the MRC would recover the current size and modification time from the OSDs. */
-  synchronized boolean isCoveredByMark(Optional<DirtyFileSizeFlag.Lease> lease) {
+  boolean isCoveredByMark(Optional<DirtyFileSizeFlag.Lease> lease) {
     return mark.covers(sizeBytes, mtime, lease);
   }
 }

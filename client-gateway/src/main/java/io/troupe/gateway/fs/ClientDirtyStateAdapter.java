@@ -54,6 +54,7 @@ record ClientDirtyStateAdapter(
 
   @Override
   public Attributes overlay(Attributes attributes) {
-    return openFileTable.overlay(attributes);
+    OpenInode open = openFileTable.ofInode(attributes.inode());
+return open == null ? attributes : open.content().published().overlay(attributes);
   }
 }

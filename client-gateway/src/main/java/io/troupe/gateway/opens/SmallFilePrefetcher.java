@@ -110,8 +110,7 @@ public record SmallFilePrefetcher(
   private boolean isCurrent(long handle, SpeculativeOpen spare) {
     OpenInode open = openFileTable.ofHandle(handle);
     return open != null
-        && open.content().isClean()
-        && open.content().writesDone() == 0
+        && open.content().published().isUnwritten()
         && spare.current(holder).isPresent();
   }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file that was opened at the MRC before a program asked for it. Only the gateway actor changes
- * it. It has a monitor because FUSE threads call {@link #content}.
+ * it. Its fields are volatile because FUSE threads call {@link #content}.
  */
 final class SpeculativeOpen {
   final long inode;
@@ -23,8 +23,8 @@ final class SpeculativeOpen {
   final CompletableFuture<Result<Optional<AttributesAndLayout>>> counted =
       new CompletableFuture<>();
 
-  private @Nullable CompletableFuture<Optional<MemorySegment>> fetch;
-  private boolean isRetired;
+  private volatile @Nullable CompletableFuture<Optional<MemorySegment>> fetch;
+  private volatile boolean isRetired;
 
   SpeculativeOpen(long inode, SpeculativeOpenBatch group) {
     this.inode = inode;
@@ -64,7 +64,7 @@ final class SpeculativeOpen {
   }
 
   /** Returns the future to complete with the content, unless it is not to be fetched (again). */
-  synchronized Optional<CompletableFuture<Optional<MemorySegment>>> beginFetch() {
+  Optional<CompletableFuture<Optional<MemorySegment>>> beginFetch() {
     if (isRetired || fetch != null) {
       return Optional.empty();
     }
@@ -73,7 +73,7 @@ final class SpeculativeOpen {
   }
 
   /** Empty if no fetch has begun; the future's value is empty if the fetch has failed. */
-  synchronized Optional<CompletableFuture<Optional<MemorySegment>>> content() {
+  Optional<CompletableFuture<Optional<MemorySegment>>> content() {
     return isRetired ? Optional.empty() : Optional.ofNullable(fetch);
   }
 
@@ -85,7 +85,7 @@ final class SpeculativeOpen {
   }
 
   /** Frees the prefetched data. A fetch in flight is retained, since reads may wait for it. */
-  synchronized void retire() {
+  void retire() {
     isRetired = true;
     if (fetch != null && fetch.isDone()) {
       fetch = null;
