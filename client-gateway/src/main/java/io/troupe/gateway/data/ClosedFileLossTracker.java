@@ -27,8 +27,6 @@ final class ClosedFileLossTracker {
   private UnsyncedLog log = UnsyncedLog.NONE;
   private boolean failsVolumeSync;
 
-  
-
   UnsyncedLog log() {
     return log;
   }
@@ -119,6 +117,4 @@ final class ClosedFileLossTracker {
     failsVolumeSync = false;
     return fails;
   }
-
-  
 }

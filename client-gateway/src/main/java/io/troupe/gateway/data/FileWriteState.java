@@ -22,7 +22,7 @@ import java.util.function.Supplier;
  * writes, and the OSDs that have not synced them. It has no futures, clock or I/O.
  *
  * <p>Confined to the gateway actor. Other threads read only the immutable {@link #published} state.
-*/
+ */
 public final class FileWriteState {
   private static final int SETUID_SETGID = 06000;
 
@@ -123,7 +123,7 @@ public final class FileWriteState {
   /** Rebuilt when a component changes, so that reads and writes share one instance. */
   private Target target;
 
-private volatile PublishedFileState published;
+  private volatile PublishedFileState published;
 
   FileWriteState(AttributesAndLayout d, FlushSafetyRules rules) {
     this(d, rules, () -> UnsyncedLog.NONE);
@@ -153,14 +153,25 @@ private volatile PublishedFileState published;
   }
 
   /** Any thread may call this. */
-  public PublishedFileState published() { return published; }
+  public PublishedFileState published() {
+    return published;
+  }
 
   private PublishedFileState currentState() {
-    return new PublishedFileState(truncateEpoch, sizeBytes, writtenRuns.gaplessFrom(sizeBytes), mtime, writtenAt, sizeUnreported || mtimeUnreported || reporting, writesDone == 0 && isClean());
+    return new PublishedFileState(
+        truncateEpoch,
+        sizeBytes,
+        writtenRuns.gaplessFrom(sizeBytes),
+        mtime,
+        writtenAt,
+        sizeUnreported || mtimeUnreported || reporting,
+        writesDone == 0 && isClean());
   }
 
   /** Ends every method that can change the {@link #currentState}. */
-  private void publish() { published = currentState(); }
+  private void publish() {
+    published = currentState();
+  }
 
   private static boolean isPrivileged(Attributes a) {
     return (a.mode() & SETUID_SETGID) != 0;
@@ -349,8 +360,7 @@ private volatile PublishedFileState published;
    * Records an acknowledged part of a write. Only this process can replay a copy that is not
    * journaled.
    */
-  void acknowledged(
-      OsdId osd, long incarnation, boolean isReplayable, boolean isJournaled) {
+  void acknowledged(OsdId osd, long incarnation, boolean isReplayable, boolean isJournaled) {
     if (!isJournaled) {
       logged.add(osd, incarnation);
     }
@@ -525,7 +535,7 @@ private volatile PublishedFileState published;
 
   /** Adopts the MRC's size and truncate epoch if they are newer. */
   void applyAttributes(Attributes a) {
-assert published.equals(currentState()) : "a change was not published";
+    assert published.equals(currentState()) : "a change was not published";
     applyTruncate(a);
     if (a.truncateEpoch() == truncateEpoch) {
       sizeBytes = Math.max(sizeBytes, a.sizeBytes());
@@ -538,9 +548,9 @@ assert published.equals(currentState()) : "a change was not published";
   public Attributes overlay(Attributes a) {
     applyAttributes(a);
     return published.overlay(a);
-}
+  }
 
-/**
+  /**
    * Registers a truncate before it is sent.
    *
    * @return the end of this client's completed and running writes; data beyond it is discarded even

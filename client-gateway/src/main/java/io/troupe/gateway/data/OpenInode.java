@@ -344,20 +344,18 @@ public final class OpenInode {
    */
   public Result<Done> withUnreportedLoss(Result<Done> result) {
     return withWriteError(
-        content.logged().takeUnreportedLoss()
-            ? lostWrites("file " + file)
-            : result);
+        content.logged().takeUnreportedLoss() ? lostWrites("file " + file) : result);
   }
 
   /** Returns the error that reports lost writes. */
-public static <T> Result<T> lostWrites(String what) {
-return Result.failed(Errno.EIO, "an OSD has lost writes to " + what);
-}
+  public static <T> Result<T> lostWrites(String what) {
+    return Result.failed(Errno.EIO, "an OSD has lost writes to " + what);
+  }
 
-/** Returns and clears whether there is a loss that no program or volume sync has seen. */
-public boolean takeVolumeLoss() {
-boolean isNew = hasUnreportedLoss() && losses() > lossesAtVolumeSync;
-lossesAtVolumeSync = losses();
+  /** Returns and clears whether there is a loss that no program or volume sync has seen. */
+  public boolean takeVolumeLoss() {
+    boolean isNew = hasUnreportedLoss() && losses() > lossesAtVolumeSync;
+    lossesAtVolumeSync = losses();
     return isNew;
   }
 

@@ -12,20 +12,34 @@ import java.util.Optional;
  * @param isUnreported whether the MRC may lack the size or the modification time
  * @param isUnwritten whether this client has written nothing, and has nothing to flush
  */
-public record PublishedFileState(int truncateEpoch, long sizeBytes, long gaplessFrom, FileTime mtime, FileTime writtenAt, boolean isUnreported, boolean isUnwritten) {
-Succession.Written written() {
-return new Succession.Written(truncateEpoch, sizeBytes, mtime, Optional.of(gaplessFrom));
-}
+public record PublishedFileState(
+    int truncateEpoch,
+    long sizeBytes,
+    long gaplessFrom,
+    FileTime mtime,
+    FileTime writtenAt,
+    boolean isUnreported,
+    boolean isUnwritten) {
+  Succession.Written written() {
+    return new Succession.Written(truncateEpoch, sizeBytes, mtime, Optional.of(gaplessFrom));
+  }
 
-/** Adds this client's writes to the MRC's attributes. */
-public Attributes overlay(Attributes a) {
-if (a.truncateEpoch() > truncateEpoch) { return a; }
-boolean predatesTruncate = a.truncateEpoch() < truncateEpoch;
-long size = predatesTruncate ? sizeBytes : Math.max(sizeBytes, a.sizeBytes());
-boolean ahead = isUnreported || predatesTruncate || (mtime.equals(writtenAt) && a.ctime().compareTo(writtenAt) < 0);
-if (!ahead && a.sizeBytes() == size) { return a; }
-FileTime m = ahead ? mtime : a.mtime();
-FileTime c = m.compareTo(a.ctime()) > 0 ? m : a.ctime();
-return a.withSize(size, truncateEpoch).withTimes(a.atime(), m, c);
-}
+  /** Adds this client's writes to the MRC's attributes. */
+  public Attributes overlay(Attributes a) {
+    if (a.truncateEpoch() > truncateEpoch) {
+      return a;
+    }
+    boolean predatesTruncate = a.truncateEpoch() < truncateEpoch;
+    long size = predatesTruncate ? sizeBytes : Math.max(sizeBytes, a.sizeBytes());
+    boolean ahead =
+        isUnreported
+            || predatesTruncate
+            || (mtime.equals(writtenAt) && a.ctime().compareTo(writtenAt) < 0);
+    if (!ahead && a.sizeBytes() == size) {
+      return a;
+    }
+    FileTime m = ahead ? mtime : a.mtime();
+    FileTime c = m.compareTo(a.ctime()) > 0 ? m : a.ctime();
+    return a.withSize(size, truncateEpoch).withTimes(a.atime(), m, c);
+  }
 }

@@ -2,6 +2,7 @@ package io.troupe.gateway.delegation;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
  * Records the logical time at which each cache key was last recalled or changed by this client, so
@@ -13,7 +14,7 @@ final class CacheInvalidationStamps {
   private final Set<DelegationClientSafetyRule> rules;
   private final long[] recalled = new long[1 << BITS];
   private final long[] changed = new long[1 << BITS];
-  private final int[] changing = new int[1 << BITS];
+  private final AtomicIntegerArray changing = new AtomicIntegerArray(1 << BITS);
   private long now;
 
   CacheInvalidationStamps(Set<DelegationClientSafetyRule> rules) {
@@ -30,20 +31,21 @@ final class CacheInvalidationStamps {
   }
 
   void beginChange(long cacheKey) {
-    changing[DelegationCacheKeys.slot(cacheKey, BITS)]++;
+    changing.incrementAndGet(DelegationCacheKeys.slot(cacheKey, BITS));
   }
 
   /** Ends a change; {@link #changed} follows. */
   void endChange(long cacheKey) {
-    changing[DelegationCacheKeys.slot(cacheKey, BITS)]--;
+    changing.decrementAndGet(DelegationCacheKeys.slot(cacheKey, BITS));
   }
 
   void changed(long cacheKey) {
     changed[DelegationCacheKeys.slot(cacheKey, BITS)] = next();
   }
 
+  /** Any thread may call this. */
   boolean isChanging(long cacheKey) {
-    return changing[DelegationCacheKeys.slot(cacheKey, BITS)] > 0;
+    return changing.get(DelegationCacheKeys.slot(cacheKey, BITS)) > 0;
   }
 
   boolean isRecalledSince(long cacheKey, long stamp) {

@@ -21,14 +21,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
  * The metadata that a client caches under its delegations. It caches what the client reads or
  * changes during a delegation lease, unless a recall or one of its own changes comes between
- * request and reply. The caller must check that the lease is still valid. Not thread-safe; no I/O,
- * no clock.
+ * request and reply. The caller must check that the lease is still valid. No I/O, no clock.
+ * Confined to the gateway actor, except for {@link #publishedAttributes} and {@link
+ * #publishedEntry}.
  */
 final class DelegatedMetadataCache {
   /** The target of a name that is not cached. */
@@ -47,12 +49,15 @@ final class DelegatedMetadataCache {
   private final Map<Long, Integer> deferred = new HashMap<>();
 
   private final Set<DelegationClientSafetyRule> rules;
-  private int blindChanges;
+  private final AtomicInteger blindChanges = new AtomicInteger();
+
+  /** The keys whose change has ended, until the table has its result. */
+  private volatile List<Long> endingKeys = List.of();
 
   /**
    * Attributes cached before this stamp are invalid; see {@link InFlightMetadataChange#isBlind}.
    */
-  private long blindStamp;
+  private volatile long blindStamp;
 
   DelegatedMetadataCache(Set<DelegationClientSafetyRule> rules) {
     this.rules = rules;
@@ -103,16 +108,36 @@ final class DelegatedMetadataCache {
   private void markBlind(InFlightMetadataChange change) {
     if (!change.isBlind) {
       change.isBlind = true;
-      blindChanges++;
+      blindChanges.incrementAndGet();
     }
   }
 
   // ---- cache lookups
 
   Optional<Attributes> attributes(long inode) {
-    return blindChanges > 0 || stamps.isChanging(inode)
+    return blindChanges.get() > 0 || stamps.isChanging(inode)
         ? Optional.empty()
         : table.inode(inode).filter(i -> i.stamp > blindStamp).map(i -> i.attributes);
+  }
+
+  /** Like {@link #attributes}, for any thread. */
+  Optional<Attributes> publishedAttributes(long inode) {
+    return isSettled(inode) ? attributes(inode) : Optional.empty();
+  }
+
+  /** Like {@link #entry}, for any thread. */
+  long publishedEntry(long directory, Name name) {
+    return isSettled(DelegationCacheKeys.ofName(directory, name))
+        ? entry(directory, name)
+        : UNKNOWN;
+  }
+
+  /**
+   * Whether the table has the results of all changes of the key that have begun so far. The order
+   * of the checks is the order in which a change passes the two states.
+   */
+  private boolean isSettled(long cacheKey) {
+    return !stamps.isChanging(cacheKey) && !endingKeys.contains(cacheKey);
   }
 
   /** Returns the logical time at which the inode's valid attributes were cached. */
@@ -167,7 +192,7 @@ final class DelegatedMetadataCache {
     return table
         .inode(directory)
         .map(d -> d.listing)
-        .filter(l -> blindChanges == 0 && l.stamp > blindStamp);
+        .filter(l -> blindChanges.get() == 0 && l.stamp > blindStamp);
   }
 
   /**
@@ -277,7 +302,7 @@ final class DelegatedMetadataCache {
     return inode > 0
         && (attributes(inode).isPresent()
             ? !isClaimed(inode)
-            : blindChanges == 0 && !stamps.isChanging(inode) && !isDeferred(inode));
+            : blindChanges.get() == 0 && !stamps.isChanging(inode) && !isDeferred(inode));
   }
 
   /** Returns sibling files on which exclusive delegations could be requested too. */
@@ -549,6 +574,7 @@ final class DelegatedMetadataCache {
    */
   void endChange(InFlightMetadataChange change, Result<?> reply, boolean isFirst) {
     List<Long> cacheKeys = change.subjects();
+    endingKeys = cacheKeys;
     if (!change.isReport()) {
       cacheKeys.forEach(stamps::endChange);
     }
@@ -581,9 +607,10 @@ final class DelegatedMetadataCache {
     cacheKeys.forEach(stamps::changed);
     removals.remove(change);
     if (change.isBlind) {
-      blindChanges--;
-      blindStamp = stamps.next();
+      blindStamp = stamps.next(); // before other threads can see the attributes again
+      blindChanges.decrementAndGet();
     }
+    endingKeys = List.of();
   }
 
   private static void invalidateChanged(

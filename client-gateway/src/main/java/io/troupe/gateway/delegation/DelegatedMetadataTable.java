@@ -7,19 +7,20 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the inodes and names on which a client holds delegations. The MRCs bound their number with
- * recalls. Not thread-safe.
+ * recalls. Only the gateway actor changes the table. Other threads may read the immutable entries
+ * and attributes.
  */
 final class DelegatedMetadataTable {
   static final List<Name> ACLS =
@@ -29,10 +30,10 @@ final class DelegatedMetadataTable {
 
   /** The cached state of one inode. */
   static final class Inode {
-    @Nullable Attributes attributes;
+    volatile @Nullable Attributes attributes;
 
-    /** The logical time at which the attributes were cached. */
-    long stamp;
+    /** The logical time at which the attributes were cached. Written after them. */
+    volatile long stamp;
 
     /** The stamp at which this client became the sole writer of the file; 0 while it is not. */
     long soleWriterSince;
@@ -75,13 +76,13 @@ final class DelegatedMetadataTable {
    */
   record Entry(long directory, Name name, long inode) {}
 
-  private final Map<Long, Inode> inodes = new HashMap<>();
+  private final Map<Long, Inode> inodes = new ConcurrentHashMap<>();
 
   /**
    * Keyed by {@link DelegationCacheKeys#directoryPrefix} of the directory, and then by cache key.
    * No inner map is empty.
    */
-  private final Map<Long, NavigableMap<Long, Entry>> entries = new HashMap<>();
+  private final Map<Long, NavigableMap<Long, Entry>> entries = new ConcurrentHashMap<>();
 
   private NavigableMap<Long, Entry> namesIn(long directory) {
     return entries.getOrDefault(
@@ -106,7 +107,8 @@ final class DelegatedMetadataTable {
     Entry other =
         entries
             .computeIfAbsent(
-                DelegationCacheKeys.directoryPrefix(directory), first -> new TreeMap<>())
+                DelegationCacheKeys.directoryPrefix(directory),
+                first -> new ConcurrentSkipListMap<>())
             .put(DelegationCacheKeys.ofName(directory, name), new Entry(directory, name, inode));
     if (other != null && !matches(other, directory, name)) {
       markIncomplete(other.directory());

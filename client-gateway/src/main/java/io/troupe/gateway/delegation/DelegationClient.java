@@ -38,9 +38,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Holds the delegations of one client in one volume. It observes all MRC requests, and serves
  * cached results in place of further ones. It acquires no delegations before {@link #takeFor}.
  *
- * <p>The gateway actor makes most calls. The cache has a monitor because FUSE threads read it,
- * through {@link Delegations} and {@link #attributes}, and because a change {@linkplain #begins
- * begins} on the thread that builds its request.
+ * <p>Confined to the gateway actor, except for {@link Delegations} and {@link #attributes}, which
+ * read only what the actor has published.
  */
 public final class DelegationClient implements Delegations {
   /**
@@ -68,7 +67,6 @@ public final class DelegationClient implements Delegations {
   private final Set<DelegationClientSafetyRule> rules;
   private final DelegatedMetadataCache cache;
 
-  /** Guarded by the cache's monitor. */
   private final DelegationPrefetchSizer prefetchSizer = new DelegationPrefetchSizer();
 
   private final long[] sharedUntil = new long[1 << SHARED_SLOT_BITS];
@@ -115,15 +113,14 @@ public final class DelegationClient implements Delegations {
 
   // ---- cache lookups
 
+  /** Outside the actor, read this before the cache: a new lease does not cover older entries. */
   private long remainingNanos(long inode) {
     return leases.map(t -> t.remainingNanos(PartitionId.numberOf(inode))).orElse(0L);
   }
 
   /** Returns the cached attributes, without this client's unreported writes. */
   public Optional<Attributes> attributes(long inode) {
-    synchronized (cache) {
-      return cache.attributes(inode).filter(a -> remainingNanos(inode) > 0);
-    }
+    return remainingNanos(inode) > 0 ? cache.publishedAttributes(inode) : Optional.empty();
   }
 
   /**
@@ -131,54 +128,41 @@ public final class DelegationClient implements Delegations {
    * change of the file.
    */
   public OptionalLong attributesStamp(long inode) {
-    synchronized (cache) {
-      return remainingNanos(inode) > 0 ? cache.attributesStamp(inode) : OptionalLong.empty();
-    }
+    return remainingNanos(inode) > 0 ? cache.attributesStamp(inode) : OptionalLong.empty();
   }
 
   /** Returns the cached inode of a name; 0 if the name is known not to exist. */
   public OptionalLong target(long directory, Name name) {
-    synchronized (cache) {
-      long inode = cache.lookup(directory, name, context.timer()::nanos);
-      return inode != DelegatedMetadataCache.UNKNOWN && remainingNanos(directory) > 0
-          ? OptionalLong.of(inode)
-          : OptionalLong.empty();
-    }
+    long inode = cache.lookup(directory, name, context.timer()::nanos);
+    return inode != DelegatedMetadataCache.UNKNOWN && remainingNanos(directory) > 0
+        ? OptionalLong.of(inode)
+        : OptionalLong.empty();
   }
 
   /** Returns a page of a listing, if all its entries are cached. */
   public Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
-    synchronized (cache) {
-      return cache.page(
-          directory, Math.max(0, afterCookie), maxEntries, i -> remainingNanos(i) > 0);
-    }
+    return cache.page(directory, Math.max(0, afterCookie), maxEntries, i -> remainingNanos(i) > 0);
   }
 
   /**
    * Whether a listing is likely to stay cached, because no other client has changed it recently.
    */
   public boolean keepsListing(long directory) {
-    synchronized (cache) {
-      return remainingNanos(directory) > 0 && !isShared(directory);
-    }
+    return remainingNanos(directory) > 0 && !isShared(directory);
   }
 
   /**
    * Records an open; returns empty if the file is in no cached listing, or has buffered changes.
    */
   public Optional<DirectoryScanOpenEvent> noteOpen(long file) {
-    synchronized (cache) {
-      return cache.recordOpen(file).filter(open -> remainingNanos(file) > 0);
-    }
+    return cache.recordOpen(file).filter(open -> remainingNanos(file) > 0);
   }
 
   /**
    * Records that a program is about to work through a directory, and has opened none of its files.
    */
   public void beginPass(long directory) {
-    synchronized (cache) {
-      cache.beginPass(directory);
-    }
+    cache.beginPass(directory);
   }
 
   /**
@@ -186,11 +170,9 @@ public final class DelegationClient implements Delegations {
    * position.
    */
   public FilePrefetchCandidates unopened(long directory, long afterCookie) {
-    synchronized (cache) {
-      return remainingNanos(directory) > 0
-          ? cache.unopened(directory, afterCookie)
-          : FilePrefetchCandidates.NOTHING;
-    }
+    return remainingNanos(directory) > 0
+        ? cache.unopened(directory, afterCookie)
+        : FilePrefetchCandidates.NOTHING;
   }
 
   /**
@@ -199,9 +181,7 @@ public final class DelegationClient implements Delegations {
    * @param isInherited new inodes may have it from their directory
    */
   public boolean misses(long inode, Name xattr, boolean isInherited) {
-    synchronized (cache) {
-      return cache.lacksXattr(inode, xattr, isInherited) && remainingNanos(inode) > 0;
-    }
+    return cache.lacksXattr(inode, xattr, isInherited) && remainingNanos(inode) > 0;
   }
 
   /**
@@ -219,31 +199,23 @@ public final class DelegationClient implements Delegations {
    * @return 0 if this client is not the sole writer now
    */
   public long aloneSince(long inode) {
-    synchronized (cache) {
-      long since = cache.soleWriterSince(inode);
-      return since != 0 && remainingNanos(inode) > 0 ? since : 0;
-    }
+    long since = cache.soleWriterSince(inode);
+    return since != 0 && remainingNanos(inode) > 0 ? since : 0;
   }
 
   /** Whether this client is the sole writer of a file that no other client has open. */
   public boolean isExclusive(long inode) {
-    synchronized (cache) {
-      return cache.isExclusive(inode) && remainingNanos(inode) > 0;
-    }
+    return cache.isExclusive(inode) && remainingNanos(inode) > 0;
   }
 
   /** Whether this client has an exclusive delegation on the inode, and may buffer its changes. */
   public boolean isClaimed(long inode) {
-    synchronized (cache) {
-      return cache.isClaimed(inode);
-    }
+    return cache.isClaimed(inode);
   }
 
   /** Numbers the unbroken series of leases from the inode's partition, starting at 1. */
   public long tenure(long inode) {
-    synchronized (cache) {
-      return leases.map(t -> t.generation(PartitionId.numberOf(inode))).orElse(1L);
-    }
+    return leases.map(t -> t.generation(PartitionId.numberOf(inode))).orElse(1L);
   }
 
   /**
@@ -251,26 +223,18 @@ public final class DelegationClient implements Delegations {
    * if there is none.
    */
   public long termNumber(long inode) {
-    synchronized (cache) {
-      return leases.map(t -> t.continuityToken(PartitionId.numberOf(inode))).orElse(0L);
-    }
+    return leases.map(t -> t.continuityToken(PartitionId.numberOf(inode))).orElse(0L);
   }
 
   /** The minimum remaining time of the lease from the inode's partition. */
   public long termLeftNanos(long inode) {
-    synchronized (cache) {
-      return remainingNanos(inode);
-    }
+    return remainingNanos(inode);
   }
 
   @Override
   public long validNanos(Attributes visibleAttributes) {
-    Optional<Attributes> held;
-    long remaining;
-    synchronized (cache) {
-      held = cache.attributes(visibleAttributes.inode());
-      remaining = remainingNanos(visibleAttributes.inode());
-    }
+    long remaining = remainingNanos(visibleAttributes.inode());
+    Optional<Attributes> held = cache.publishedAttributes(visibleAttributes.inode());
     return held.map(context.writes()::overlay).filter(visibleAttributes::equals).isPresent()
         ? remaining
         : 0;
@@ -278,9 +242,8 @@ public final class DelegationClient implements Delegations {
 
   @Override
   public long validNanos(long directory, Name name, long inode) {
-    synchronized (cache) {
-      return cache.entry(directory, name) == inode ? remainingNanos(directory) : 0;
-    }
+    long remaining = remainingNanos(directory);
+    return cache.publishedEntry(directory, name) == inode ? remaining : 0;
   }
 
   private boolean isShared(long inode) {
@@ -321,37 +284,34 @@ public final class DelegationClient implements Delegations {
       OptionalInt uid,
       Function<MetadataChangePredictor, Optional<PredictedMetadataChange>> operation,
       Predicate<PredictedMetadataChange> backlog) {
-    synchronized (cache) {
-      if ((pendingChanges > 0 && rules.contains(DelegationClientSafetyRule.MIND_CHANGES_TO_COME))
-          || leases.map(t -> t.remainingNanos(partition)).orElse(0L) <= 0) {
-        return new Deferral.None();
-      }
-      Optional<WriteBackPermissionPredictor> rights =
-          WriteBackPermissionPredictor.of(cache, context.cluster().grant());
-      MetadataChangePredictor predictor =
-          new MetadataChangePredictor(cache, partition, now, uid, rights);
-      Optional<PredictedMetadataChange> change =
-          operation
-              .apply(predictor)
-              .filter(
-                  c -> rights.map(r -> r.allow(c.change(), context.session().get())).orElse(true))
-              .filter(backlog);
-      if (change.isPresent()) {
-        cache.applyLocally(change.get());
-        leases.orElseThrow().claims(partition).used(context.timer().nanos());
-        prefetchSizer.onChangeBuffered();
-        changes++;
-        return new Deferral.Made(change.get());
-      }
-      return predictor.unclaimed().isEmpty()
-              || predictor.unclaimed().stream().anyMatch(this::isShared)
-          ? new Deferral.None()
-          : new Deferral.Unclaimed(
-              predictor.unclaimed(),
-              predictor.prefetchCandidates(prefetchSizer.next()).stream()
-                  .filter(i -> !isShared(i))
-                  .toList());
+    if ((pendingChanges > 0 && rules.contains(DelegationClientSafetyRule.MIND_CHANGES_TO_COME))
+        || leases.map(t -> t.remainingNanos(partition)).orElse(0L) <= 0) {
+      return new Deferral.None();
     }
+    Optional<WriteBackPermissionPredictor> rights =
+        WriteBackPermissionPredictor.of(cache, context.cluster().grant());
+    MetadataChangePredictor predictor =
+        new MetadataChangePredictor(cache, partition, now, uid, rights);
+    Optional<PredictedMetadataChange> change =
+        operation
+            .apply(predictor)
+            .filter(c -> rights.map(r -> r.allow(c.change(), context.session().get())).orElse(true))
+            .filter(backlog);
+    if (change.isPresent()) {
+      cache.applyLocally(change.get());
+      leases.orElseThrow().claims(partition).used(context.timer().nanos());
+      prefetchSizer.onChangeBuffered();
+      changes++;
+      return new Deferral.Made(change.get());
+    }
+    return predictor.unclaimed().isEmpty()
+            || predictor.unclaimed().stream().anyMatch(this::isShared)
+        ? new Deferral.None()
+        : new Deferral.Unclaimed(
+            predictor.unclaimed(),
+            predictor.prefetchCandidates(prefetchSizer.next()).stream()
+                .filter(i -> !isShared(i))
+                .toList());
   }
 
   /**
@@ -377,15 +337,13 @@ public final class DelegationClient implements Delegations {
               result instanceof Result.Ok<ExclusiveDelegationGrant>(ExclusiveDelegationGrant c)
                   ? c.inodes()
                   : List.of();
-          synchronized (cache) {
-            if (leases.orElseThrow().claims(partition.number()).accepts(number)) {
-              stamp.ifPresent(s -> cache.onClaimed(partition.number(), s, grantedInodes));
-            }
-            markShared(
-                missing.inodes().stream()
-                    .filter(i -> grantedInodes.stream().noneMatch(a -> a.inode() == i))
-                    .toList());
+          if (leases.orElseThrow().claims(partition.number()).accepts(number)) {
+            stamp.ifPresent(s -> cache.onClaimed(partition.number(), s, grantedInodes));
           }
+          markShared(
+              missing.inodes().stream()
+                  .filter(i -> grantedInodes.stream().noneMatch(a -> a.inode() == i))
+                  .toList());
           return result;
         });
   }
@@ -394,19 +352,15 @@ public final class DelegationClient implements Delegations {
    * Records a change that was buffered without delegations, so that its result cannot be cached.
    */
   public void deferredUnclaimed(int partition, PredictedMetadataChange change) {
-    synchronized (cache) {
-      cache.markDeferred(change);
-    }
+    cache.markDeferred(change);
     changes++;
     misled(partition);
   }
 
   /** Records that the MRC has applied buffered changes of these cache keys. */
   public void handedOver(List<Long> cacheKeys) {
-    synchronized (cache) {
-      cache.onFlushed(cacheKeys);
-      flushCount++;
-    }
+    cache.onFlushed(cacheKeys);
+    flushCount++;
   }
 
   /**
@@ -418,9 +372,7 @@ public final class DelegationClient implements Delegations {
 
   /** Stops buffering in the partition until new exclusive delegations are granted. */
   public void dropClaims(int partition) {
-    synchronized (cache) {
-      cache.dropClaims(partition);
-    }
+    cache.dropClaims(partition);
   }
 
   /** Grows with each {@link #handedOver}. */
@@ -435,9 +387,7 @@ public final class DelegationClient implements Delegations {
 
   /** Whether the cache key has an unflushed change. */
   public boolean isDeferred(long cacheKey) {
-    synchronized (cache) {
-      return cache.isDeferred(cacheKey);
-    }
+    return cache.isDeferred(cacheKey);
   }
 
   /** Returns the partitions that have unflushed changes. */
@@ -464,9 +414,7 @@ public final class DelegationClient implements Delegations {
    * @param delta 1 before, -1 afterwards
    */
   public void changesToCome(int delta) {
-    synchronized (cache) {
-      pendingChanges += delta;
-    }
+    pendingChanges += delta;
   }
 
   // ---- MRC requests
@@ -478,9 +426,7 @@ public final class DelegationClient implements Delegations {
     if (!areTaken() || !leases.orElseThrow().use(partition.number())) {
       return OptionalLong.empty();
     }
-    synchronized (cache) {
-      return OptionalLong.of(cache.stamp());
-    }
+    return OptionalLong.of(cache.stamp());
   }
 
   /**
@@ -490,9 +436,7 @@ public final class DelegationClient implements Delegations {
    */
   public void read(
       PartitionId partition, long stamp, VolumeCommand.Asked command, Result<?> reply) {
-    synchronized (cache) {
-      cache.onReadReply(partition.number(), stamp, command, reply);
-    }
+    cache.onReadReply(partition.number(), stamp, command, reply);
   }
 
   /** Renews the lease early, because the partition's master did not reply or no longer serves. */
@@ -502,22 +446,18 @@ public final class DelegationClient implements Delegations {
 
   /** Registers a change before its first attempt; {@link #ended} follows. */
   public InFlightMetadataChange begins(PartitionId partition, VolumeCommand.Change command) {
-    synchronized (cache) {
-      InFlightMetadataChange change = cache.beginChange(partition.number(), command);
-      change.requestsSoleWriter =
-          command instanceof VolumeCommand.CreateFile
-              || (command instanceof VolumeCommand.ReportSize c
-                  && !c.handsBack()
-                  && !isShared(c.inode()));
-      return change;
-    }
+    InFlightMetadataChange change = cache.beginChange(partition.number(), command);
+    change.requestsSoleWriter =
+        command instanceof VolumeCommand.CreateFile
+            || (command instanceof VolumeCommand.ReportSize c
+                && !c.handsBack()
+                && !isShared(c.inode()));
+    return change;
   }
 
   /** Like {@link #begins}, for a truncate. */
   public InFlightMetadataChange truncateBegins(long inode) {
-    synchronized (cache) {
-      return cache.beginTruncate(inode);
-    }
+    return cache.beginTruncate(inode);
   }
 
   /**
@@ -526,9 +466,7 @@ public final class DelegationClient implements Delegations {
    * @param isFirst whether the change was sent only once
    */
   public void ended(InFlightMetadataChange change, Result<?> reply, boolean isFirst) {
-    synchronized (cache) {
-      cache.endChange(change, reply, isFirst);
-    }
+    cache.endChange(change, reply, isFirst);
     if (!change.isReport()) {
       changes++;
     }
@@ -542,10 +480,8 @@ public final class DelegationClient implements Delegations {
   /** Handles a recall from a Volume entity. */
   public void recalled(PartitionId partition, DelegationRecall recall) {
     if (recall.cause() != DelegationRecall.Cause.ROOM) {
-      synchronized (cache) {
-        markShared(recall.alone());
-        markShared(recall.subjects());
-      }
+      markShared(recall.alone());
+      markShared(recall.subjects());
     }
     leases.ifPresent(t -> t.onRecall(partition.number(), recall));
   }

@@ -12,21 +12,20 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
 import io.troupe.gateway.io.ProcessIdentity;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews a client's delegation lease with each partition that it uses, and answers recalls. The
- * gateway actor runs it. The cache's monitor guards the leases, because FUSE threads call {@link
- * #remainingNanos}; no callbacks run under that monitor.
+ * Renews a client's delegation lease with each partition that it uses, and answers recalls.
+ * Confined to the gateway actor, except for {@link #remainingNanos}.
  */
 final class DelegationLeaseRenewer {
   private static final Logger LOG = LoggerFactory.getLogger(DelegationLeaseRenewer.class);
@@ -50,7 +49,7 @@ final class DelegationLeaseRenewer {
   private final DelegatedMetadataCache cache;
   private final OuterCache outer;
   private final Set<DelegationClientSafetyRule> rules;
-  private final Map<Integer, DelegationLeaseState> leases = new HashMap<>();
+  private final Map<Integer, DelegationLeaseState> leases = new ConcurrentHashMap<>();
 
   /**
    * Starts from the current time, so that a process that takes a mount over uses higher numbers.
@@ -79,62 +78,54 @@ final class DelegationLeaseRenewer {
     return context.timer().nanos();
   }
 
-  /** Returns how long the partition's cache entries may be used. The caller holds the monitor. */
+  /** Returns how long the partition's cache entries may be used. */
   long remainingNanos(int partition) {
     DelegationLeaseState lease = leaseOf(partition);
-    lease.usedNanos = now();
+    long now = now();
+    lease.usedNanos = now;
     return rules.contains(DelegationClientSafetyRule.END_WITH_THE_TERM)
-        ? lease.remainingNanos(lease.usedNanos, context.clock().millis())
+        ? lease.remainingNanos(now, context.clock().millis())
         : RENEW_INTERVAL.toNanos();
   }
 
-  /** See {@link DelegationClient#termNumber}; under the monitor. */
+  /** See {@link DelegationClient#termNumber}. */
   long continuityToken(int partition) {
     return leaseOf(partition).continuityToken;
   }
 
-  /** See {@link DelegationClient#tenure}; under the monitor. */
+  /** See {@link DelegationClient#tenure}. */
   long generation(int partition) {
     return leaseOf(partition).generation;
   }
 
-  /** To be used under the monitor. */
   ExclusiveDelegationIdleTracker claims(int partition) {
     return leaseOf(partition).claims;
   }
 
   /** Returns the number for a new claim request. */
   long nextClaim(int partition) {
-    synchronized (cache) {
-      claims(partition).requested(++lastRequestNumber, now());
-      return lastRequestNumber;
-    }
+    claims(partition).requested(++lastRequestNumber, now());
+    return lastRequestNumber;
   }
 
   /** Records a request to the partition, and returns whether there is a lease. */
   boolean use(int partition) {
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      lease.usedNanos = now();
-      if (lease.isRenewing || ended) {
-        return lease.number.isPresent();
-      }
-      lease.isRenewing = true;
+    DelegationLeaseState lease = leaseOf(partition);
+    lease.usedNanos = now();
+    if (lease.isRenewing || ended) {
+      return lease.number.isPresent();
     }
+    lease.isRenewing = true;
     context.timer().after(RENEW_INTERVAL, () -> renewPeriodically(partition));
     BackgroundExceptionHandler.run("term", () -> renew(partition));
     return false;
   }
 
   private void renewPeriodically(int partition) {
-    boolean isOver;
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      isOver =
-          ended
-              || (now() - lease.usedNanos > IDLE_TIMEOUT.toNanos() && !context.writes().hasFiles());
-      lease.isRenewing = !isOver;
-    }
+    DelegationLeaseState lease = leaseOf(partition);
+    boolean isOver =
+        ended || (now() - lease.usedNanos > IDLE_TIMEOUT.toNanos() && !context.writes().hasFiles());
+    lease.isRenewing = !isOver;
     if (isOver) {
       var unused = release(partition);
     } else {
@@ -145,39 +136,30 @@ final class DelegationLeaseRenewer {
 
   /** Renews at once, because the partition may have a new master. */
   void suspectFailover(int partition) {
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      if (!lease.isRenewing || now() - lease.renewalSentNanos < RETRY_DELAY.toNanos()) {
-        return;
-      }
+    DelegationLeaseState lease = leaseOf(partition);
+    if (!lease.isRenewing || now() - lease.renewalSentNanos < RETRY_DELAY.toNanos()) {
+      return;
     }
     renew(partition);
   }
 
   private void renew(int partition) {
-    long number;
-    List<Long> acknowledged;
-    List<Long> done;
-    boolean isFlushing;
-    long releasedClaims;
     long nanos = now();
     long millis = context.clock().millis();
     boolean hasBacklog = context.writes().behind().contains(partition);
-    synchronized (cache) {
-      if (ended) {
-        return;
-      }
-      DelegationLeaseState lease = leaseOf(partition);
-      lease.renewalSentNanos = nanos;
-      number = ++lastRequestNumber;
-      acknowledged = List.copyOf(lease.acknowledgedRecalls);
-      done = List.copyOf(lease.completedRecalls);
-      isFlushing = hasBacklog && !lease.activeRecalls.isEmpty();
-      if (lease.claims.releaseIfIdle(nanos, hasBacklog)) {
-        cache.dropClaims(partition);
-      }
-      releasedClaims = lease.claims.released();
+    if (ended) {
+      return;
     }
+    DelegationLeaseState lease = leaseOf(partition);
+    lease.renewalSentNanos = nanos;
+    long number = ++lastRequestNumber;
+    List<Long> acknowledged = List.copyOf(lease.acknowledgedRecalls);
+    List<Long> done = List.copyOf(lease.completedRecalls);
+    boolean isFlushing = hasBacklog && !lease.activeRecalls.isEmpty();
+    if (lease.claims.releaseIfIdle(nanos, hasBacklog)) {
+      cache.dropClaims(partition);
+    }
+    long releasedClaims = lease.claims.released();
     CompletionStage<Result<DelegationLease>> pendingReply =
         context
             .cluster()
@@ -223,39 +205,35 @@ final class DelegationLeaseRenewer {
   }
 
   private void clearDeliveredAcks(int partition, List<Long> acknowledged, List<Long> done) {
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      acknowledged.forEach(lease.acknowledgedRecalls::remove);
-      done.forEach(lease.completedRecalls::remove);
-      done.forEach(lease.activeRecalls::remove);
-    }
+    DelegationLeaseState lease = leaseOf(partition);
+    acknowledged.forEach(lease.acknowledgedRecalls::remove);
+    done.forEach(lease.completedRecalls::remove);
+    done.forEach(lease.activeRecalls::remove);
   }
 
   private void onRenewed(
       int partition, long requestNumber, DelegationLease grantedLease, long nanos, long millis) {
-    boolean isNewLease;
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      if (requestNumber < lease.lastAnswered || !lease.isRenewing || ended) {
-        return;
-      }
-      lease.lastAnswered = requestNumber;
-      isNewLease = !lease.number.equals(OptionalLong.of(grantedLease.number()));
-      if (isNewLease
-          && (lease.number.isEmpty()
-              || rules.contains(DelegationClientSafetyRule.FORGET_EARLIER_TERMS))) {
-        LOG.debug("partition={} term={} event=term-begins", id(partition), grantedLease.number());
-        cache.beginLease(partition);
-      }
-      if (isNewLease && !grantedLease.continues(lease.continuityToken)) {
-        lease.generation++;
-      }
-      lease.continuityToken = grantedLease.continuityToken();
-      lease.number = OptionalLong.of(grantedLease.number());
-      lease.untilNanos =
-          nanos + TimeUnit.MILLISECONDS.toNanos(grantedLease.millis() - MARGIN_MILLIS);
-      lease.untilMillis = millis + grantedLease.millis() - MARGIN_MILLIS;
+    DelegationLeaseState lease = leaseOf(partition);
+    if (requestNumber < lease.lastAnswered || !lease.isRenewing || ended) {
+      return;
     }
+    lease.lastAnswered = requestNumber;
+    boolean isNewLease = !lease.number.equals(OptionalLong.of(grantedLease.number()));
+    if (isNewLease
+        && (lease.number.isEmpty()
+            || rules.contains(DelegationClientSafetyRule.FORGET_EARLIER_TERMS))) {
+      LOG.debug("partition={} term={} event=term-begins", id(partition), grantedLease.number());
+      cache.beginLease(partition);
+    }
+    if (isNewLease && !grantedLease.continues(lease.continuityToken)) {
+      lease.generation++;
+    }
+    lease.continuityToken = grantedLease.continuityToken();
+    lease.number = OptionalLong.of(grantedLease.number());
+    int validMillis = grantedLease.millis() - MARGIN_MILLIS;
+    lease.expiry =
+        new DelegationLeaseState.Expiry(
+            nanos + TimeUnit.MILLISECONDS.toNanos(validMillis), millis + validMillis);
     if (isNewLease && !grantedLease.recallsAll()) {
       var unused =
           reportSizes(filesIn(partition)).thenCombine(outer.lost(partition), (a, b) -> Done.DONE);
@@ -267,14 +245,12 @@ final class DelegationLeaseRenewer {
 
   void onRecall(int partition, DelegationRecall recall) {
     boolean recallsAll = recall.cause() == DelegationRecall.Cause.ALL;
-    synchronized (cache) {
-      if (!leaseOf(partition).activeRecalls.add(recall.number())) {
-        return;
-      }
-      cache.onRecall(recall);
-      if (recallsAll && leaseOf(partition).number.isPresent()) {
-        cache.beginLease(partition);
-      }
+    if (!leaseOf(partition).activeRecalls.add(recall.number())) {
+      return;
+    }
+    cache.onRecall(recall);
+    if (recallsAll && leaseOf(partition).number.isPresent()) {
+      cache.beginLease(partition);
     }
     CompletableFuture<Void> dropped =
         context
@@ -332,10 +308,8 @@ final class DelegationLeaseRenewer {
 
   /** Drops the partition's cache entries, but keeps the lease. */
   void invalidatePartition(int partition) {
-    synchronized (cache) {
-      if (leaseOf(partition).number.isPresent()) {
-        cache.beginLease(partition);
-      }
+    if (leaseOf(partition).number.isPresent()) {
+      cache.beginLease(partition);
     }
     var unused = outer.lost(partition);
   }
@@ -355,28 +329,24 @@ final class DelegationLeaseRenewer {
   }
 
   private void acknowledgeRecall(int partition, DelegationRecall recall, boolean isDone) {
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      (isDone ? lease.completedRecalls : lease.acknowledgedRecalls).add(recall.number());
-    }
+    DelegationLeaseState lease = leaseOf(partition);
+    (isDone ? lease.completedRecalls : lease.acknowledgedRecalls).add(recall.number());
     renew(partition);
   }
 
   // ---- releasing leases
 
   private CompletableFuture<?> release(int partition) {
-    long number;
-    synchronized (cache) {
-      DelegationLeaseState lease = leaseOf(partition);
-      if (lease.number.isEmpty() || (lease.isRenewing && !ended)) {
-        return CompletableFuture.completedFuture(Done.DONE);
-      }
-      lease.number = OptionalLong.empty();
-      lease.continuityToken = 0;
-      cache.endLease(partition);
-      number = ++lastRequestNumber;
-      lease.lastAnswered = number;
+    DelegationLeaseState lease = leaseOf(partition);
+    if (lease.number.isEmpty() || (lease.isRenewing && !ended)) {
+      return CompletableFuture.completedFuture(Done.DONE);
     }
+    lease.expiry = null;
+    lease.number = OptionalLong.empty();
+    lease.continuityToken = 0;
+    cache.endLease(partition);
+    long number = ++lastRequestNumber;
+    lease.lastAnswered = number;
     var unused = outer.lost(partition);
     // Ending the lease releases the exclusive delegations, which must protect the remaining
     // write-back queue.
@@ -392,11 +362,8 @@ final class DelegationLeaseRenewer {
   }
 
   CompletionStage<Void> releaseAll() {
-    List<Integer> all;
-    synchronized (cache) {
-      ended = true;
-      all = List.copyOf(leases.keySet());
-    }
+    ended = true;
+    List<Integer> all = List.copyOf(leases.keySet());
     return CompletableFuture.allOf(
         all.stream().map(this::release).toArray(CompletableFuture<?>[]::new));
   }

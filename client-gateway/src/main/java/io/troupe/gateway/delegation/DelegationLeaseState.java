@@ -5,10 +5,11 @@ import java.util.LinkedHashSet;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A client's delegation lease from one partition, and the recall replies that it owes. Not
- * thread-safe.
+ * A client's delegation lease from one partition, and the recall replies that it owes. Threads
+ * outside the gateway actor use only the volatile fields.
  */
 final class DelegationLeaseState {
   OptionalLong number = OptionalLong.empty();
@@ -22,15 +23,16 @@ final class DelegationLeaseState {
   /**
    * The expiry is tracked on both clocks, because the monotonic one stops while a laptop sleeps.
    */
-  long untilNanos;
+  record Expiry(long nanos, long millis) {}
 
-  long untilMillis;
+  /** Null without a lease. */
+  volatile @Nullable Expiry expiry;
 
   /** The number of the newest answered request. Replies to older ones are ignored. */
   long lastAnswered = Long.MIN_VALUE;
 
   long renewalSentNanos;
-  long usedNanos;
+  volatile long usedNanos;
   boolean isRenewing;
 
   final ExclusiveDelegationIdleTracker claims = new ExclusiveDelegationIdleTracker();
@@ -42,9 +44,12 @@ final class DelegationLeaseState {
   final Set<Long> completedRecalls = new LinkedHashSet<>();
 
   long remainingNanos(long nanos, long millis) {
-    return number.isEmpty()
+    Expiry until = expiry;
+    return until == null
         ? 0
         : Math.max(
-            0, Math.min(untilNanos - nanos, TimeUnit.MILLISECONDS.toNanos(untilMillis - millis)));
+            0,
+            Math.min(
+                until.nanos() - nanos, TimeUnit.MILLISECONDS.toNanos(until.millis() - millis)));
   }
 }

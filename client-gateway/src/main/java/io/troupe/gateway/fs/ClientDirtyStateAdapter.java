@@ -55,6 +55,6 @@ record ClientDirtyStateAdapter(
   @Override
   public Attributes overlay(Attributes attributes) {
     OpenInode open = openFileTable.ofInode(attributes.inode());
-return open == null ? attributes : open.content().published().overlay(attributes);
+    return open == null ? attributes : open.content().published().overlay(attributes);
   }
 }

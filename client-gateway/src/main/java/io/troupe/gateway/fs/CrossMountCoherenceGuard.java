@@ -80,8 +80,6 @@ record CrossMountCoherenceGuard(
         .flush(open, FlushDurabilityLevel.REPORT)
         .thenApply(
             reported ->
-                open.losses() == losses
-                    ? done
-                    : OpenInode.lostWrites("file " + open.file()));
+                open.losses() == losses ? done : OpenInode.lostWrites("file " + open.file()));
   }
 }

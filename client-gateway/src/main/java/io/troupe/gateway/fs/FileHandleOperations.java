@@ -303,15 +303,15 @@ record FileHandleOperations(
   }
 
   /**
- * The outcome of a sync of all files.
- *
- * @param hasFoundLoss whether writes are lost, which later syncs do not report again
- */
-record SyncOutcome(Result<Done> result, boolean hasFoundLoss) {}
+   * The outcome of a sync of all files.
+   *
+   * @param hasFoundLoss whether writes are lost, which later syncs do not report again
+   */
+  record SyncOutcome(Result<Done> result, boolean hasFoundLoss) {}
 
-/** Makes all of this client's writes durable. Reports, once, losses that no program has seen. */
-CompletionStage<SyncOutcome> sync() {
-return flushAll(
+  /** Makes all of this client's writes durable. Reports, once, losses that no program has seen. */
+  CompletionStage<SyncOutcome> sync() {
+    return flushAll(
             open ->
                 flush
                     .flush(open, FlushDurabilityLevel.FSYNC)
@@ -322,11 +322,12 @@ return flushAll(
               for (OpenInode open : files.all()) {
                 isLost |= open.takeVolumeLoss();
               }
-              Result<Done> result = isLost && synced instanceof Result.Ok<Done>
-                  ? OpenInode.lostWrites(
-                      "some files; see event=unsynced-writes-lost and event=buffered-writes-lost in the client's log")
-                  : synced;
-return new SyncOutcome(result, isLost);
+              Result<Done> result =
+                  isLost && synced instanceof Result.Ok<Done>
+                      ? OpenInode.lostWrites(
+                          "some files; see event=unsynced-writes-lost and event=buffered-writes-lost in the client's log")
+                      : synced;
+              return new SyncOutcome(result, isLost);
             });
   }
 

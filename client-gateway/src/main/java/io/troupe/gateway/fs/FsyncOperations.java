@@ -1,5 +1,4 @@
 package io.troupe.gateway.fs;
-import io.troupe.actors.errors.Errno;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.both;
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
@@ -7,6 +6,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
@@ -15,11 +15,9 @@ import io.troupe.gateway.backlog.MetadataWriteBack;
 import io.troupe.gateway.backlog.RejectedMetadataChangeTracker;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
-import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.succession.IdempotencyRecord;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -68,17 +66,22 @@ record FsyncOperations(
   }
 
   private Result<Done> countLoss(FileHandleOperations.SyncOutcome outcome) {
-if (outcome.hasFoundLoss()) { lossesFound.incrementAndGet(); }
-return outcome.result();
-}
+    if (outcome.hasFoundLoss()) {
+      lossesFound.incrementAndGet();
+    }
+    return outcome.result();
+  }
 
-private Result<Done> withRefusals(Result<Done> synced) {
-if (synced instanceof Result.Failed<Done> || !refusals.takeVolumeRefusal()) { return synced; }
-lossesFound.incrementAndGet();
-return Result.failed(Errno.EIO, "the MRC has refused buffered changes; see event=conflict in the mount's log");
-}
+  private Result<Done> withRefusals(Result<Done> synced) {
+    if (synced instanceof Result.Failed<Done> || !refusals.takeVolumeRefusal()) {
+      return synced;
+    }
+    lossesFound.incrementAndGet();
+    return Result.failed(
+        Errno.EIO, "the MRC has refused buffered changes; see event=conflict in the mount's log");
+  }
 
-CompletionStage<Result<Done>> syncMetadata() {
+  CompletionStage<Result<Done>> syncMetadata() {
     return map(partitions.askAll(mrc::sync), all -> Done.DONE);
   }
 }

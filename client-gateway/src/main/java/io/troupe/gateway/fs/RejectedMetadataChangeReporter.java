@@ -1,7 +1,6 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.errors.Done;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.gateway.backlog.RejectedMetadataChangeTracker;
 import io.troupe.gateway.data.OpenInode;
@@ -102,8 +101,8 @@ final class RejectedMetadataChangeReporter {
 
   /** A sync of the whole volume reports each refusal once, and leaves the inodes' errors. */
   boolean takeVolumeRefusal() {
-boolean isNew = syncedBatches != refused.batches();
+    boolean isNew = syncedBatches != refused.batches();
     syncedBatches = refused.batches();
     return isNew;
-}
+  }
 }

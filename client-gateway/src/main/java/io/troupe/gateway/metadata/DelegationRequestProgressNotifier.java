@@ -9,22 +9,21 @@ import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.delegation.InFlightMetadataChange;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the progress of one change or open request to the client's delegation holder. The fields
- * are volatile because a request may be built, and so tagged, outside the gateway actor.
+ * Reports the progress of one change or open request to the client's delegation holder. Confined to
+ * the gateway actor.
  */
 final class DelegationRequestProgressNotifier {
   private final DelegationClient holder;
   private final PartitionId partition;
-  private volatile OptionalLong stamp = OptionalLong.empty();
-  private volatile Optional<InFlightMetadataChange> change = Optional.empty();
-  private volatile Optional<VolumeCommand.OpenFile> open = Optional.empty();
-  private volatile boolean isFirstAttempt = true;
+  private OptionalLong stamp = OptionalLong.empty();
+  private Optional<InFlightMetadataChange> change = Optional.empty();
+  private Optional<VolumeCommand.OpenFile> open = Optional.empty();
+  private boolean isFirstAttempt = true;
 
-  private final AtomicBoolean isUnsent = new AtomicBoolean(true);
+  private boolean isUnsent = true;
 
   /** The caller must eventually call {@link #finish}. */
   DelegationRequestProgressNotifier(DelegationClient holder, PartitionId partition) {
@@ -34,7 +33,8 @@ final class DelegationRequestProgressNotifier {
   }
 
   private void markSent() {
-    if (isUnsent.getAndSet(false)) {
+    if (isUnsent) {
+      isUnsent = false;
       holder.changesToCome(-1);
     }
   }

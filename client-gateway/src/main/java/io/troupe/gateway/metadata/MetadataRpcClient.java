@@ -28,6 +28,7 @@ import io.troupe.gateway.io.ProcessIdentity;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.GatewayActorRpcClient;
+import io.troupe.gateway.rpc.ReplyToPlaceholder;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.util.List;
@@ -422,15 +423,15 @@ public final class MetadataRpcClient {
             partition,
             idempotency,
             held,
-            attempt ->
-                cluster.askVolume(
-                    partition,
-                    r -> {
-                      VolumeCommand.Repeatable asked = command.apply(r);
-                      opens.set(asked instanceof VolumeCommand.OpenFile);
-                      return new VolumeCommand.Once(
-                          held.map(h -> h.tag(attempt, asked)).orElse(attempt), asked);
-                    }));
+            attempt -> {
+              // The transport may build the request on another thread, so the cache gets its own
+              // copy.
+              VolumeCommand.Repeatable asked = command.apply(new ReplyToPlaceholder<>());
+              opens.set(asked instanceof VolumeCommand.OpenFile);
+              var tagged = held.map(h -> h.tag(attempt, asked)).orElse(attempt);
+              return cluster.askVolume(
+                  partition, r -> new VolumeCommand.Once(tagged, command.apply(r)));
+            });
     return logIfEio(partition, answer)
         .whenComplete(
             (result, failure) -> {
@@ -453,13 +454,10 @@ public final class MetadataRpcClient {
                 file.partition(),
                 idempotency,
                 held,
-                attempt ->
-                    cluster.askFile(
-                        file,
-                        r ->
-                            command.apply(
-                                held.map(h -> h.tagTruncate(attempt, file.inode())).orElse(attempt),
-                                r)));
+                attempt -> {
+                  var tagged = held.map(h -> h.tagTruncate(attempt, file.inode())).orElse(attempt);
+                  return cluster.askFile(file, r -> command.apply(tagged, r));
+                });
     return answer.whenComplete((result, failure) -> recordOwnChange(file.partition(), result));
   }
 

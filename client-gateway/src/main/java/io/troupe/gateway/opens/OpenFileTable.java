@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * This client's open files, by handle and by inode. A released file stays until its writes are on
  * stable storage, or it is deleted. Only the gateway actor changes the table. The maps are
- * concurrent because FUSE threads find a file's published state through {@link #ofHandle} and {@link #ofInode}.
-*/
+ * concurrent because FUSE threads find a file's published state through {@link #ofHandle} and
+ * {@link #ofInode}.
+ */
 public final class OpenFileTable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFileTable.class);
 

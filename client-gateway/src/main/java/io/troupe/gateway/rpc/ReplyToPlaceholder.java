@@ -8,7 +8,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * The {@code replyTo} of a request that travels by a link. The serializer leaves it out, the node
  * puts its own actor in its place, and the answer returns by the link.
  */
-final class ReplyToPlaceholder<T> implements ActorRef<T> {
+public final class ReplyToPlaceholder<T> implements ActorRef<T> {
   private static final long serialVersionUID = 1;
 
   @Override
