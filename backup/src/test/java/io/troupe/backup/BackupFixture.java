@@ -68,7 +68,7 @@ record BackupFixture(MemoryVolume volume, Repository repository) {
   }
 
   static BackupOptions options(Share share, Duration checkpointInterval) {
-    return new BackupOptions(share, false, checkpointInterval, 2 * MIB, 1024);
+    return new BackupOptions(share, false, checkpointInterval, 2 * MIB, 1024, false);
   }
 
   BackupCreator.Outcome backUp() {

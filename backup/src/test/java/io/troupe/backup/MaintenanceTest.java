@@ -214,7 +214,7 @@ final class MaintenanceTest {
     backups.backUp();
     String pack = destination.largestPack();
     destination.flipBit(pack);
-    backups.backUp(new BackupOptions(Share.WHOLE, true, Duration.ofHours(1), 2 * MIB, 1024));
+    backups.backUp(new BackupOptions(Share.WHOLE, true, Duration.ofHours(1), 2 * MIB, 1024, false));
     FaultyDestination disk = new FaultyDestination(destination);
     disk.badSectors.put("manifests/0000000002-000000", 0);
     new BackupFixture(volume, disk).backUp();
@@ -232,7 +232,8 @@ final class MaintenanceTest {
     for (int i = 0; i < files; i++) {
       volume.addFile(ROOT, "f" + i, randomBytes(i, 10_000));
     }
-    BackupOptions full = new BackupOptions(Share.WHOLE, true, Duration.ofHours(1), 2 * MIB, MIB);
+    BackupOptions full =
+        new BackupOptions(Share.WHOLE, true, Duration.ofHours(1), 2 * MIB, MIB, false);
     backups.backUp(full);
     FaultyDestination disk = new FaultyDestination(destination);
     destination

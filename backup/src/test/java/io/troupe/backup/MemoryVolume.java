@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
+import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -20,6 +21,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
@@ -79,7 +81,9 @@ final class MemoryVolume implements VolumeSnapshots {
               Set.of(VolumeFeature.QUOTAS)),
           2,
           3,
-          List.of(new Quota(Account.ofUser(7), new Amount(100, 5), Amount.NONE)));
+          List.of(new Quota(Account.ofUser(7), new Amount(100, 5), Amount.NONE)),
+          VolumePolicyNames.DEFAULT,
+          SnapshotDirectoryNames.DEFAULT);
 
   private record Node(
       Attributes attributes, long parent, byte[] content, List<SnapshotInode.Xattr> xattrs) {}
@@ -286,6 +290,7 @@ final class MemoryVolume implements VolumeSnapshots {
         new SnapshotList(
             snapshots.values().stream().map(State::info).toList(),
             0,
+            Optional.empty(),
             Optional.empty(),
             Optional.empty()));
   }

@@ -81,7 +81,8 @@ final class RepositoryDamageTest {
       int shares = sequence == 4 ? 2 : 1 + random.nextInt(2);
       for (int number = 1; number <= (sequence == 4 ? 1 : shares); number++) {
         backups.backUp(
-            new BackupOptions(new Share(number, shares), false, Duration.ofHours(1), 8192, 512));
+            new BackupOptions(
+                new Share(number, shares), false, Duration.ofHours(1), 8192, 512, false));
       }
       trees.put(sequence, volume.tree());
     }

@@ -57,32 +57,6 @@ public record GatewaySettings(
     }
   }
 
-  /** Creates settings for a client whose calls time out. */
-  public GatewaySettings(
-      Duration requestTimeout,
-      Duration metadataAttempt,
-      Duration metadataTimeout,
-      Duration contentTimeout,
-      Duration diskTimeout,
-      Duration volumeTimeout,
-      Duration reportInterval,
-      Duration staleness,
-      long unsyncedMemoryBytes,
-      String clientHost) {
-    this(
-        requestTimeout,
-        metadataAttempt,
-        metadataTimeout,
-        contentTimeout,
-        diskTimeout,
-        volumeTimeout,
-        reportInterval,
-        staleness,
-        unsyncedMemoryBytes,
-        clientHost,
-        false);
-  }
-
   private static void requireInRange(String key, Duration value, Duration min, Duration max) {
     if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
       throw new IllegalArgumentException(

@@ -378,7 +378,7 @@ public final class FuseMount implements AutoCloseable {
       // A thread may run a request inline, and block on the disk, only if another keeps reading.
       Thread thread =
           readers.size() > 1
-              ? new CallerRunsThread(() -> read(reader), name)
+              ? new CallerRunsThread(() -> read(reader), name, true)
               : new Thread(() -> read(reader), name);
       thread.setDaemon(true);
       thread.start();

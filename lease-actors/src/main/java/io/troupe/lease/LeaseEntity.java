@@ -7,6 +7,7 @@ import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -103,7 +104,7 @@ public final class LeaseEntity {
           .onCommand(
               LeaseCommand.Release.class,
               m -> {
-                leases.tell(new LeaseNodeActor.Release(cell, m.epoch()));
+                leases.tell(new LeaseNodeActor.Release(cell, m.epoch(), Optional.empty()));
                 return Effect().none();
               })
           .onCommand(

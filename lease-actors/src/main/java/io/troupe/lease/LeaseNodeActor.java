@@ -72,11 +72,7 @@ public final class LeaseNodeActor {
    * @param successor the node that may try first, unless a hand-over request has named one
    */
   public record Release(LeasedResourceId cell, MasterEpoch epoch, Optional<NodeId> successor)
-      implements LeaseNodeCommand {
-    public Release(LeasedResourceId cell, MasterEpoch epoch) {
-      this(cell, epoch, Optional.empty());
-    }
-  }
+      implements LeaseNodeCommand {}
 
   /** See {@link LeaseStateMachine#onProcessExited}. */
   public record ProcessExited(long incarnation) implements LeaseNodeCommand {}
@@ -136,6 +132,7 @@ public final class LeaseNodeActor {
     this.leases =
         new LeaseStateMachine(
             self, incarnation, settings.timing(), settings.limits(), this::onEvent, micros(began));
+
     leases.setDistances(peers::distanceTo);
   }
 

@@ -7,6 +7,7 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseMessageBatch;
 import io.troupe.actors.lease.LeaseNodeCommand;
 import io.troupe.actors.lease.LeaseReply;
@@ -77,7 +78,9 @@ final class LeaseEntityTest {
 
   private MasterEpoch acquire() {
     TestProbe<LeaseReply> probe = kit.createTestProbe(LeaseReply.class);
-    participant.tell(new LeaseCommand.Acquire(CELL, Duration.ofMinutes(1), probe.ref()));
+    participant.tell(
+        new LeaseCommand.Acquire(
+            CELL, LeaseGroupMembership.ALONE, Duration.ofMinutes(1), probe.ref()));
     return probe.expectMessageClass(LeaseReply.Granted.class, LIMIT).epoch();
   }
 

@@ -232,7 +232,7 @@ final class LeaseNodeActorTest {
 
     node(A).tell(new LeaseNodeActor.HandOver(CELL, Optional.of(C)));
     MasterEpoch epoch = expect(holder, LeaseReply.Wanted.class).epoch();
-    node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
+    node(A).tell(new LeaseNodeActor.Release(CELL, epoch, Optional.empty()));
 
     assertThat(expect(named, LeaseReply.Granted.class).epoch()).isGreaterThan(epoch);
     assertThat(receivesBy(other, now.plusMillis(100))).isFalse();
@@ -261,7 +261,7 @@ final class LeaseNodeActorTest {
     node(A).tell(new LeaseNodeActor.HandOverAll(end.getRef()));
     expect(watcher, LeaseReply.Wanted.class);
     assertThat(receivesBy(end, now.plusMillis(50))).isFalse();
-    node(A).tell(new LeaseNodeActor.Release(CELL, epoch));
+    node(A).tell(new LeaseNodeActor.Release(CELL, epoch, Optional.empty()));
     deliverAll();
     end.expectMessage(Done.getInstance());
     next(hold(A), LeaseReply.Refused.class);

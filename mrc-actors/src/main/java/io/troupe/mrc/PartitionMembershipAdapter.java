@@ -45,7 +45,8 @@ record PartitionMembershipAdapter(
                             new GroupMembershipReconciler.CatalogEntry(
                                 p,
                                 v.partition(p.number()).orElseThrow(),
-                                v.state() == VolumeRecord.State.CREATING)))
+                                v.state() == VolumeRecord.State.CREATING,
+                                List.of())))
         .toList();
   }
 

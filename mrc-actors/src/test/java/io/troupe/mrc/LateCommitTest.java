@@ -31,6 +31,7 @@ import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.volume.MrcSettings;
+import io.troupe.mrc.volume.MrcSettingsFixtures;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ReplicationGroupIdFactory;
@@ -79,7 +80,7 @@ final class LateCommitTest {
   private static final LeasedResourceId CELL = LeasedResourceId.ofPartition(PARTITION);
   private static final Duration LEASE = Duration.ofSeconds(10);
   private static final MrcSettings SETTINGS =
-      new MrcSettings(
+      MrcSettingsFixtures.create(
           256, 100, 100, 2, Duration.ofSeconds(10), LEASE, Duration.ofSeconds(5), 10, 10);
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);

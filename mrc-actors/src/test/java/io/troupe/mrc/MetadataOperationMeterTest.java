@@ -15,6 +15,8 @@ import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +28,7 @@ final class MetadataOperationMeterTest {
   void countsOnlyProcessedChangesOfWriteBackBatch() {
     TestInbox<Result<WriteBackBatchAck>> client = TestInbox.create();
     BufferedMetadataChange unlink =
-        new BufferedMetadataChange.Unlink(FileTime.EPOCH, 1, Name.of("a"), 2);
+        new BufferedMetadataChange.Unlink(FileTime.EPOCH, 1, Name.of("a"), 2, OptionalInt.empty());
     var batch =
         new VolumeCommand.HandOver(
             1,
@@ -34,8 +36,10 @@ final class MetadataOperationMeterTest {
             Collections.nCopies(5, unlink),
             List.of(),
             client.getRef().unsafeUpcast(),
-            client.getRef());
-    Result<WriteBackBatchAck> reply = Result.ok(new WriteBackBatchAck(12, List.of(), true, 12));
+            client.getRef(),
+            Optional.empty());
+    Result<WriteBackBatchAck> reply =
+        Result.ok(new WriteBackBatchAck(12, List.of(), true, 12, false));
 
     ((VolumeCommand.HandOver) meter.meter(batch)).replyTo().tell(reply);
 

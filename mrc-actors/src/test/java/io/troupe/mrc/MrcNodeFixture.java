@@ -107,7 +107,7 @@ public final class MrcNodeFixture implements AutoCloseable {
             .map(
                 o ->
                     new RegisteredNode(
-                        new NodeRegistration(
+                        NodeRegistrationFixtures.create(
                             o.node(),
                             List.of(Role.OSD),
                             "127.0.0.1:1",
@@ -115,7 +115,10 @@ public final class MrcNodeFixture implements AutoCloseable {
                             1L << 40,
                             1L << 40),
                         true,
-                        0))
+                        0,
+                        0,
+                        false,
+                        false))
             .toList();
     publish(services);
   }
@@ -123,9 +126,9 @@ public final class MrcNodeFixture implements AutoCloseable {
   /** Publishes a view with only this OSD, decommissioned. */
   public void decommissioned(OsdId osd) {
     NodeRegistration before =
-        new NodeRegistration(
+        NodeRegistrationFixtures.create(
             osd.node(), List.of(Role.OSD), "127.0.0.1:1", Optional.empty(), 1L << 40, 1L << 40);
-    publish(List.of(new RegisteredNode(before.givenUp(), false, 0)));
+    publish(List.of(new RegisteredNode(before.givenUp(), false, 0, 0, false, false)));
   }
 
   /** Publishes a view with the current OSDs and the newest protocol number. */
@@ -137,20 +140,22 @@ public final class MrcNodeFixture implements AutoCloseable {
             dirViewCache.view().services(),
             List.of(),
             Optional.empty(),
-            ProtocolVersions.NEWEST));
+            ProtocolVersions.NEWEST,
+            List.of()));
   }
 
   /** Publishes a view with the current OSDs and this volume. */
   public void publish(RegisteredVolume volume) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(kit.system());
     dirViewCache.publish(
-        new ClusterView(
+        ClusterViewFixtures.create(
             new ViewVersion(1, ++views), dirViewCache.view().services(), List.of(volume)));
   }
 
   private void publish(List<RegisteredNode> services) {
     ViewVersion next = new ViewVersion(1, ++views);
-    ClusterViewCache.get(kit.system()).publish(new ClusterView(next, services, List.of()));
+    ClusterViewCache.get(kit.system())
+        .publish(ClusterViewFixtures.create(next, services, List.of()));
   }
 
   @Override

@@ -179,7 +179,9 @@ public final class Entities {
         () ->
             CompletableFuture.completedFuture(
                 new ClusterUpdate(
-                    ClusterViewDelta.none(dirViewCache.view().version()), Optional.empty())));
+                    ClusterViewDelta.none(dirViewCache.view().version()),
+                    Optional.empty(),
+                    Optional.empty())));
     Entities entities = new Entities(system, Optional.empty());
     entities.regions.putAll(regions);
     return entities;

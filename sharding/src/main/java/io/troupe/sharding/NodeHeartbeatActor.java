@@ -69,7 +69,7 @@ final class NodeHeartbeatActor {
   /** The DIR replies with bare news while the cluster's protocol has no policies. */
   private static ClusterUpdate asUpdate(Record reply) {
     return reply instanceof ClusterViewDelta news
-        ? new ClusterUpdate(news, Optional.empty())
+        ? new ClusterUpdate(news, Optional.empty(), Optional.empty())
         : (ClusterUpdate) reply;
   }
 

@@ -18,6 +18,7 @@ import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.directory.DirServiceRole;
 import io.troupe.sharding.group.ReplicationGroupHost;
+import io.troupe.sharding.joining.ClusterIdentityStore;
 import io.troupe.sharding.joining.ClusterJoinSettings;
 import io.troupe.sharding.joining.ClusterMemberLifecycle;
 import io.troupe.testkit.TestConditionPoller;
@@ -91,7 +92,14 @@ final class ClusterNodeFixture implements AutoCloseable {
     system =
         ClusterMemberLifecycle.start(
             new ClusterJoinSettings(
-                "127.0.0.1", port, id, roles, List.of(seeds), List.of(), config),
+                "127.0.0.1",
+                port,
+                id,
+                roles,
+                List.of(seeds),
+                List.of(),
+                ClusterIdentityStore.NONE,
+                config),
             TlsContext.NONE,
             LIMIT,
             _ -> {});
@@ -126,7 +134,8 @@ final class ClusterNodeFixture implements AutoCloseable {
 
   private NodeRegistration describe(Set<Role> roles) {
     List<Role> sorted = roles.stream().sorted().toList();
-    return new NodeRegistration(id, sorted, address(), StreamEndpoints.of(sorted), 100, 10);
+    return NodeRegistrationFixtures.create(
+        id, sorted, address(), StreamEndpoints.of(sorted), 100, 10);
   }
 
   private static HostedEntitySpec<ReplicaCommand> replicas(int number) {

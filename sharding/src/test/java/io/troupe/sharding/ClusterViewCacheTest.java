@@ -29,7 +29,7 @@ final class ClusterViewCacheTest {
   }
 
   private static ClusterView view(long incarnation, long number) {
-    return new ClusterView(new ViewVersion(incarnation, number), List.of(), List.of());
+    return ClusterViewFixtures.create(new ViewVersion(incarnation, number), List.of(), List.of());
   }
 
   @Test
@@ -49,7 +49,10 @@ final class ClusterViewCacheTest {
         () -> {
           dirViewCache.publish(view(1, 2));
           return CompletableFuture.completedFuture(
-              new ClusterUpdate(ClusterViewDelta.none(new ViewVersion(1, 1)), Optional.empty()));
+              new ClusterUpdate(
+                  ClusterViewDelta.none(new ViewVersion(1, 1)),
+                  Optional.empty(),
+                  Optional.empty()));
         });
 
     assertThat(dirViewCache.refresh().toCompletableFuture().join()).isEqualTo(view(1, 2));

@@ -66,7 +66,7 @@ final class EntitiesFailoverTest {
                 List.of(volume),
                 Optional.empty(),
                 ProtocolVersions.FIRST,
-                List.of(new ReplicaSet(1, group))));
+                List.of(new ReplicaSet(1, group, false, List.of()))));
     elect(RECIPIENT, 1);
   }
 

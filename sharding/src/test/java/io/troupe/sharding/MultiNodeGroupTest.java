@@ -20,6 +20,7 @@ import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.group.ReplicationGroupSpec;
+import io.troupe.sharding.group.ReplicationGroupSpecFixtures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -74,7 +75,7 @@ final class MultiNodeGroupTest {
   private final Map<String, String> written = new TreeMap<>();
 
   private static ReplicationGroupSpec spec(int number) {
-    return new ReplicationGroupSpec(
+    return ReplicationGroupSpecFixtures.create(
         new ReplicationGroupId(number),
         new LeasedResourceId("partition/" + number),
         List.of(node(0), node(1), node(2)),

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
@@ -44,13 +43,13 @@ final class PlacementEvaluatorTest {
   }
 
   private static ClusterView view(long freeBytes) {
-    return new ClusterView(
+    return ClusterViewFixtures.create(
         ViewVersion.NONE,
         Stream.of(1, 2, 3)
             .map(
                 n ->
                     new RegisteredNode(
-                        new NodeRegistration(
+                        NodeRegistrationFixtures.create(
                             node(n),
                             List.of(Role.OSD),
                             "h:" + n,
@@ -58,7 +57,10 @@ final class PlacementEvaluatorTest {
                             1_000,
                             freeBytes),
                         true,
-                        0))
+                        0,
+                        0,
+                        false,
+                        false))
             .toList(),
         List.of());
   }

@@ -96,7 +96,13 @@ final class ReplicatedDirClusterTest {
               n.entities.ask(
                   (ActorRef<Result<RegisteredVolume>> r) ->
                       new DirServiceCommand.CreateVolume(
-                          name, new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0), 1, r),
+                          name,
+                          new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
+                          1,
+                          1,
+                          r,
+                          0,
+                          Optional.empty()),
                   Duration.ofSeconds(1));
           return reachesDir(n) && has(n.registry().view(), name);
         });

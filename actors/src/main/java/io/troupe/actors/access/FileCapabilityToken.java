@@ -65,33 +65,6 @@ public record FileCapabilityToken(
     }
   }
 
-  /** Creates a capability for live data. */
-  public FileCapabilityToken(
-      NodeId signer,
-      long keyNumber,
-      UUID bearer,
-      FileId file,
-      int rights,
-      int view,
-      Instant expiresAt,
-      List<OsdId> osds,
-      int files) {
-    this(signer, keyNumber, bearer, file, rights, view, expiresAt, osds, files, 0);
-  }
-
-  /** Creates a capability for a single file. */
-  public FileCapabilityToken(
-      NodeId signer,
-      long keyNumber,
-      UUID bearer,
-      FileId file,
-      int rights,
-      int view,
-      Instant expiresAt,
-      List<OsdId> osds) {
-    this(signer, keyNumber, bearer, file, rights, view, expiresAt, osds, 1);
-  }
-
   public boolean covers(FileId other) {
     return other.volume().equals(file.volume())
         && Long.compareUnsigned(other.inode() - file.inode(), files) < 0;

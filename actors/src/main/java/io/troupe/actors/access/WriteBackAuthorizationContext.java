@@ -14,9 +14,6 @@ import java.util.List;
  */
 public record WriteBackAuthorizationContext(
     String grant, List<Long> reachable, @AddedInLaterRelease String refusal) {
-  public WriteBackAuthorizationContext(String grant, List<Long> reachable) {
-    this(grant, reachable, "");
-  }
 
   public WriteBackAuthorizationContext {
     reachable = List.copyOf(reachable);

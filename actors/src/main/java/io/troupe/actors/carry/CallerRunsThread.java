@@ -37,10 +37,6 @@ public final class CallerRunsThread extends Thread {
   private @Nullable BlockingStep blockingStep;
   private boolean runningInline;
 
-  public CallerRunsThread(Runnable run, String name) {
-    this(run, name, true);
-  }
-
   /**
    * Creates a thread for a caller that may receive further requests at any time.
    *
@@ -71,7 +67,7 @@ public final class CallerRunsThread extends Thread {
    * runs no actors of other dispatchers, because a hung disk would stop them too.
    */
   static CallerRunsThread forDiskPool(Runnable run, String name, SpareThreads spare) {
-    CallerRunsThread thread = new CallerRunsThread(run, name);
+    CallerRunsThread thread = new CallerRunsThread(run, name, true);
     thread.isDiskPoolThread = true;
     thread.spareThreads = Optional.of(spare);
     return thread;

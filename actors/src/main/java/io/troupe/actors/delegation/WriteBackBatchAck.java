@@ -23,13 +23,4 @@ public record WriteBackBatchAck(
   public WriteBackBatchAck {
     conflicts = List.copyOf(conflicts);
   }
-
-  public WriteBackBatchAck(
-      long upTo, List<String> conflicts, boolean acceptsMore, long refusedFrom) {
-    this(upTo, conflicts, acceptsMore, refusedFrom, false);
-  }
-
-  public WriteBackBatchAck(long upTo, List<String> conflicts, boolean acceptsMore) {
-    this(upTo, conflicts, acceptsMore, 0);
-  }
 }

@@ -15,9 +15,4 @@ public record ClusterUpdate(
     ClusterViewDelta news,
     Optional<ClusterPolicies> policies,
     @AddedInLaterRelease Optional<SiteDistances> distances)
-    implements KryoSerializable {
-  /** Creates an update without round trips. */
-  public ClusterUpdate(ClusterViewDelta news, Optional<ClusterPolicies> policies) {
-    this(news, policies, Optional.empty());
-  }
-}
+    implements KryoSerializable {}

@@ -28,38 +28,20 @@ public record ClusterView(
     Optional<PartitionRecord> keepers,
     int protocol,
     List<ReplicaSet> sets) {
-  public static final ClusterView EMPTY = new ClusterView(ViewVersion.NONE, List.of(), List.of());
+  public static final ClusterView EMPTY =
+      new ClusterView(
+          ViewVersion.NONE,
+          List.of(),
+          List.of(),
+          Optional.empty(),
+          ProtocolVersions.FIRST,
+          List.of());
 
   public ClusterView {
     services = List.copyOf(services);
     volumes = List.copyOf(volumes);
     protocol = Math.max(protocol, ProtocolVersions.FIRST);
     sets = List.copyOf(sets);
-  }
-
-  /** Creates a view without replica sets. */
-  public ClusterView(
-      ViewVersion version,
-      List<RegisteredNode> services,
-      List<RegisteredVolume> volumes,
-      Optional<PartitionRecord> keepers,
-      int protocol) {
-    this(version, services, volumes, keepers, protocol, List.of());
-  }
-
-  /** Creates a view of a cluster that uses the first protocol. */
-  public ClusterView(
-      ViewVersion version,
-      List<RegisteredNode> services,
-      List<RegisteredVolume> volumes,
-      Optional<PartitionRecord> keepers) {
-    this(version, services, volumes, keepers, ProtocolVersions.FIRST);
-  }
-
-  /** Creates a view of an unreplicated DIR. */
-  public ClusterView(
-      ViewVersion version, List<RegisteredNode> services, List<RegisteredVolume> volumes) {
-    this(version, services, volumes, Optional.empty(), ProtocolVersions.FIRST);
   }
 
   public Optional<RegisteredNode> service(NodeId node) {

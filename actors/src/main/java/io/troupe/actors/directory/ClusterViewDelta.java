@@ -38,30 +38,17 @@ public record ClusterViewDelta(
     goneVolumes = List.copyOf(goneVolumes);
   }
 
-  /** Creates a delta for a cluster that uses the first protocol. */
-  public ClusterViewDelta(
-      ViewVersion since,
-      ViewVersion version,
-      List<RegisteredNode> services,
-      List<NodeId> goneServices,
-      List<RegisteredVolume> volumes,
-      List<VolumeId> goneVolumes,
-      Optional<PartitionRecord> keepers) {
-    this(
-        since,
-        version,
-        services,
-        goneServices,
-        volumes,
-        goneVolumes,
-        keepers,
-        ProtocolVersions.FIRST,
-        List.of());
-  }
-
   /** Returns an empty delta. */
   public static ClusterViewDelta none(ViewVersion known) {
     return new ClusterViewDelta(
-        known, known, List.of(), List.of(), List.of(), List.of(), Optional.empty());
+        known,
+        known,
+        List.of(),
+        List.of(),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        ProtocolVersions.FIRST,
+        List.of());
   }
 }

@@ -35,22 +35,7 @@ public sealed interface DirServiceCommand {
       @AddedInLaterRelease Optional<NodePolicies> report,
       @AddedInLaterRelease Optional<ActorRef<ClusterUpdate>> updateTo,
       @AddedInLaterRelease List<SiteDistances.Pair> roundTrips)
-      implements DirServiceCommand {
-    /** Creates a heartbeat without the node's time. */
-    public Heartbeat(
-        NodeRegistration service, ViewVersion known, ActorRef<ClusterViewDelta> replyTo) {
-      this(service, known, replyTo, Optional.empty());
-    }
-
-    /** Creates a heartbeat without labels and plug-ins. */
-    public Heartbeat(
-        NodeRegistration service,
-        ViewVersion known,
-        ActorRef<ClusterViewDelta> replyTo,
-        Optional<Instant> clock) {
-      this(service, known, replyTo, clock, Optional.empty(), Optional.empty(), List.of());
-    }
-  }
+      implements DirServiceCommand {}
 
   /** Requests the changes since the given view. */
   record GetNews(ViewVersion known, ActorRef<ClusterViewDelta> replyTo)
@@ -76,37 +61,7 @@ public sealed interface DirServiceCommand {
       ActorRef<Result<RegisteredVolume>> replyTo,
       @AddedInLaterRelease long requestId,
       @AddedInLaterRelease Optional<VolumePolicyNames> policies)
-      implements DirServiceCommand {
-    /** Requests a volume with the default policies. */
-    public CreateVolume(
-        String name,
-        VolumePolicy policy,
-        int metadataReplicas,
-        int partitions,
-        ActorRef<Result<RegisteredVolume>> replyTo,
-        long requestId) {
-      this(name, policy, metadataReplicas, partitions, replyTo, requestId, Optional.empty());
-    }
-
-    /** A request that must not be repeated. */
-    public CreateVolume(
-        String name,
-        VolumePolicy policy,
-        int metadataReplicas,
-        int partitions,
-        ActorRef<Result<RegisteredVolume>> replyTo) {
-      this(name, policy, metadataReplicas, partitions, replyTo, 0);
-    }
-
-    /** Requests a volume with a single partition. */
-    public CreateVolume(
-        String name,
-        VolumePolicy policy,
-        int metadataReplicas,
-        ActorRef<Result<RegisteredVolume>> replyTo) {
-      this(name, policy, metadataReplicas, 1, replyTo);
-    }
-  }
+      implements DirServiceCommand {}
 
   /**
    * Removes a volume and all its files. Fails with ENOENT if it does not exist, and EAGAIN if too
@@ -184,11 +139,6 @@ public sealed interface DirServiceCommand {
     public MakeSets(VolumeId volume, int replicas, int width, ActorRef<Result<Done>> replyTo) {
       this(replicas, width, replyTo, Optional.of(volume));
     }
-
-    /** Requests sets with the default placement policy. */
-    public MakeSets(int replicas, int width, ActorRef<Result<Done>> replyTo) {
-      this(replicas, width, replyTo, Optional.empty());
-    }
   }
 
   /**
@@ -250,14 +200,6 @@ public sealed interface DirServiceCommand {
     public ReportPartitions {
       partitions = List.copyOf(partitions);
       declined = List.copyOf(declined);
-    }
-
-    /** Creates a report that declines no partition. */
-    public ReportPartitions(
-        NodeId master,
-        List<PartitionStatus> partitions,
-        ActorRef<PendingLeadershipTransfers> replyTo) {
-      this(master, partitions, replyTo, List.of());
     }
   }
 

@@ -56,212 +56,6 @@ public record NodeRegistration(
     roles = List.copyOf(roles);
   }
 
-  /** Creates a record without a storage fault. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build,
-      String zone,
-      Optional<Long> onlyHere,
-      Optional<Long> filesOnlyHere,
-      int damagedObjects,
-      int requestPort,
-      Optional<String> stays,
-      int loadMibPerSecond,
-      int officePort) {
-    this(
-        node,
-        roles,
-        address,
-        stream,
-        capacityBytes,
-        freeBytes,
-        build,
-        zone,
-        onlyHere,
-        filesOnlyHere,
-        damagedObjects,
-        requestPort,
-        stays,
-        loadMibPerSecond,
-        officePort,
-        Optional.empty());
-  }
-
-  /** Creates a record of a node that issues no keys. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build,
-      String zone,
-      Optional<Long> onlyHere,
-      Optional<Long> filesOnlyHere,
-      int damagedObjects,
-      int requestPort,
-      Optional<String> stays,
-      int loadMibPerSecond) {
-    this(
-        node,
-        roles,
-        address,
-        stream,
-        capacityBytes,
-        freeBytes,
-        build,
-        zone,
-        onlyHere,
-        filesOnlyHere,
-        damagedObjects,
-        requestPort,
-        stays,
-        loadMibPerSecond,
-        0);
-  }
-
-  /** Creates a record without disk load. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build,
-      String zone,
-      Optional<Long> onlyHere,
-      Optional<Long> filesOnlyHere,
-      int damagedObjects,
-      int requestPort,
-      Optional<String> stays) {
-    this(
-        node,
-        roles,
-        address,
-        stream,
-        capacityBytes,
-        freeBytes,
-        build,
-        zone,
-        onlyHere,
-        filesOnlyHere,
-        damagedObjects,
-        requestPort,
-        stays,
-        0);
-  }
-
-  /** Creates a record without a blocked drain. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build,
-      String zone,
-      Optional<Long> onlyHere,
-      Optional<Long> filesOnlyHere,
-      int damagedObjects,
-      int requestPort) {
-    this(
-        node,
-        roles,
-        address,
-        stream,
-        capacityBytes,
-        freeBytes,
-        build,
-        zone,
-        onlyHere,
-        filesOnlyHere,
-        damagedObjects,
-        requestPort,
-        Optional.empty());
-  }
-
-  /** Creates a record without damaged objects or a request port. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build,
-      String zone,
-      Optional<Long> onlyHere,
-      Optional<Long> filesOnlyHere) {
-    this(
-        node,
-        roles,
-        address,
-        stream,
-        capacityBytes,
-        freeBytes,
-        build,
-        zone,
-        onlyHere,
-        filesOnlyHere,
-        0,
-        0);
-  }
-
-  /** Creates a record without a file count. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build,
-      String zone,
-      Optional<Long> onlyHere) {
-    this(
-        node,
-        roles,
-        address,
-        stream,
-        capacityBytes,
-        freeBytes,
-        build,
-        zone,
-        onlyHere,
-        Optional.empty());
-  }
-
-  /** Creates a record without a zone or unreplicated data. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes,
-      Optional<Build> build) {
-    this(node, roles, address, stream, capacityBytes, freeBytes, build, "", Optional.empty());
-  }
-
-  /** Creates a record without build information. */
-  public NodeRegistration(
-      NodeId node,
-      List<Role> roles,
-      String address,
-      Optional<StreamEndpoint> stream,
-      long capacityBytes,
-      long freeBytes) {
-    this(node, roles, address, stream, capacityBytes, freeBytes, Optional.empty());
-  }
-
   /** Returns the host name or IP address. */
   public String host() {
     return address.substring(0, Math.max(0, address.lastIndexOf(':')));
@@ -279,7 +73,23 @@ public record NodeRegistration(
 
   /** Returns a copy that marks the node as decommissioned. */
   public NodeRegistration givenUp() {
-    return new NodeRegistration(node, List.of(), address, Optional.empty(), 0, 0);
+    return new NodeRegistration(
+        node,
+        List.of(),
+        address,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        "",
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty());
   }
 
   public boolean isGivenUp() {

@@ -18,16 +18,6 @@ public record RegisteredNode(
     @AddedInLaterRelease long clockAheadSeconds,
     @AddedInLaterRelease boolean drains,
     @AddedInLaterRelease boolean gone) {
-  /** Creates the status of a node that is neither draining nor lost. */
-  public RegisteredNode(
-      NodeRegistration record, boolean online, long silentMillis, long clockAheadSeconds) {
-    this(record, online, silentMillis, clockAheadSeconds, false, false);
-  }
-
-  /** Creates the status of a node without clock skew. */
-  public RegisteredNode(NodeRegistration record, boolean online, long silentMillis) {
-    this(record, online, silentMillis, 0);
-  }
 
   public RegisteredNode draining(boolean now) {
     return now == drains

@@ -49,16 +49,6 @@ public record ReplicaSet(
     witnesses = witnesses.stream().filter(keepers.keepers()::contains).toList();
   }
 
-  /** A set without a witness. */
-  public ReplicaSet(int number, PartitionRecord keepers, boolean begins) {
-    this(number, keepers, begins, List.of());
-  }
-
-  /** Creates a set that is ready for new files. */
-  public ReplicaSet(int number, PartitionRecord keepers) {
-    this(number, keepers, false);
-  }
-
   /**
    * Returns how many sets may recover concurrently. Each recovery takes bandwidth from clients on
    * the set's master and on the backfill target.

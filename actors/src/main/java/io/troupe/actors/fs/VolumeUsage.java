@@ -20,14 +20,6 @@ public record VolumeUsage(
     excludedOsds = List.copyOf(excludedOsds);
   }
 
-  public VolumeUsage(long inodes, long usedBytes, int rootRedundancy) {
-    this(inodes, usedBytes, rootRedundancy, List.of());
-  }
-
-  public VolumeUsage(long inodes, long usedBytes) {
-    this(inodes, usedBytes, 0);
-  }
-
   public VolumeUsage excluding(List<NodeId> osds) {
     return new VolumeUsage(inodes, usedBytes, rootRedundancy, osds);
   }

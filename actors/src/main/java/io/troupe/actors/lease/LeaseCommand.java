@@ -21,12 +21,7 @@ public sealed interface LeaseCommand {
       LeaseGroupMembership view,
       Duration duration,
       ActorRef<LeaseReply> replyTo)
-      implements LeaseCommand {
-    /** Creates a request for a single-member cell. */
-    public Acquire(LeasedResourceId cell, Duration duration, ActorRef<LeaseReply> replyTo) {
-      this(cell, LeaseGroupMembership.ALONE, duration, replyTo);
-    }
-  }
+      implements LeaseCommand {}
 
   /**
    * Acquires the lease as soon as it is free and renews it, until {@link Release} or the watcher's

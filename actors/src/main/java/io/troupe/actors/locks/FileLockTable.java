@@ -46,16 +46,6 @@ public final class FileLockTable<W> {
   /**
    * Creates an empty table.
    *
-   * @param granted called for each waiter that gets its lock, before the call that unblocked it
-   *     returns
-   */
-  public FileLockTable(Consumer<W> granted) {
-    this(granted, true);
-  }
-
-  /**
-   * Creates an empty table.
-   *
    * @param downgrades whether a granted shared lock replaces the owner's exclusive lock at once.
    *     Otherwise the exclusive lock stays until the owner confirms the downgrade through {@link
    *     #replace}

@@ -56,11 +56,7 @@ public record NamespaceChangeAuthorizer(
    * A permitted change with cluster ids, and the directory entries that the decision depends on.
    */
   public record AuthorizedChange(
-      VolumeCommand.Change change, List<DentryPrecondition> preconditions) {
-    public AuthorizedChange(VolumeCommand.Change change) {
-      this(change, List.of());
-    }
-  }
+      VolumeCommand.Change change, List<DentryPrecondition> preconditions) {}
 
   public CompletionStage<Result<AuthorizedChange>> authorize(VolumeCommand.Change change) {
     if (!grant().writes() && !(change instanceof VolumeCommand.CreateFile c && !c.exclusive())) {
@@ -126,7 +122,7 @@ public record NamespaceChangeAuthorizer(
               file ->
                   AsyncResultCombinators.okIf(
                       PosixPermissions.may(identity, file, PermissionBits.WRITE),
-                      new AuthorizedChange(c),
+                      new AuthorizedChange(c, List.of()),
                       Errno.EACCES));
       case VolumeCommand.SetXattr c ->
           AsyncResultCombinators.then(
@@ -197,7 +193,8 @@ public record NamespaceChangeAuthorizer(
     return AsyncResultCombinators.then(
         inodeLookup.find(identity, inode, Name.NONE),
         found ->
-            AsyncResultCombinators.okIf(rule.test(found), new AuthorizedChange(change), errno));
+            AsyncResultCombinators.okIf(
+                rule.test(found), new AuthorizedChange(change, List.of()), errno));
   }
 
   private CompletionStage<Result<InodePermissions>> checkWritable(
@@ -215,7 +212,8 @@ public record NamespaceChangeAuthorizer(
         checkWritable(identityOf(caller), parent, Name.NONE),
         directory ->
             AsyncResultCombinators.ok(
-                new AuthorizedChange(change.apply(directory.attributes(), toCluster(caller)))));
+                new AuthorizedChange(
+                    change.apply(directory.attributes(), toCluster(caller)), List.of())));
   }
 
   /** Authorizes a create. If the file exists, search permission on the directory is enough. */
@@ -234,7 +232,7 @@ public record NamespaceChangeAuthorizer(
                   c.opener(),
                   c.replyTo());
           if (grant().writes() && PosixPermissions.may(identity, directory, WRITE_INTO)) {
-            return AsyncResultCombinators.ok(new AuthorizedChange(create));
+            return AsyncResultCombinators.ok(new AuthorizedChange(create, List.of()));
           }
           boolean exists =
               directory.target() != 0
@@ -333,7 +331,7 @@ public record NamespaceChangeAuthorizer(
                           identity, wanted.mode().getAsInt(), wanted.gid().orElse(a.gid())));
           return AsyncResultCombinators.ok(
               new AuthorizedChange(
-                  new VolumeCommand.SetAttributes(c.inode(), allowed, c.replyTo())));
+                  new VolumeCommand.SetAttributes(c.inode(), allowed, c.replyTo()), List.of()));
         });
   }
 
@@ -349,7 +347,7 @@ public record NamespaceChangeAuthorizer(
             "the ACL is malformed, or names an id that this client's key does not map uniquely")
         : AsyncResultCombinators.ok(
             new AuthorizedChange(
-                new VolumeCommand.SetXattr(
-                    c.inode(), c.name(), value.get(), c.mode(), c.replyTo())));
+                new VolumeCommand.SetXattr(c.inode(), c.name(), value.get(), c.mode(), c.replyTo()),
+                List.of()));
   }
 }

@@ -15,10 +15,5 @@ import io.troupe.actors.schema.AddedInLaterRelease;
 public record DataSyncReply(
     long incarnation, long boot, @AddedInLaterRelease boolean takesRewrites) {
   /** Matches no incarnation of any OSD, so all unsynced writes count as lost. */
-  public static final DataSyncReply UNKNOWN = new DataSyncReply(0, 0);
-
-  /** Creates the reply of an OSD without write replay. */
-  public DataSyncReply(long incarnation, long boot) {
-    this(incarnation, boot, false);
-  }
+  public static final DataSyncReply UNKNOWN = new DataSyncReply(0, 0, false);
 }

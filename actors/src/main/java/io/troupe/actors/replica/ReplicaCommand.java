@@ -109,11 +109,7 @@ public sealed interface ReplicaCommand {
       long fromObject,
       ActorRef<Result<ReplicaExtents>> replyTo,
       @AddedInLaterRelease boolean checks)
-      implements ReplicaCommand {
-    public FindExtents(long fromObject, ActorRef<Result<ReplicaExtents>> replyTo) {
-      this(fromObject, replyTo, false);
-    }
-  }
+      implements ReplicaCommand {}
 
   /**
    * Deallocates a range of a set's segment. It is sent only to members that store a copy of it.
@@ -124,10 +120,6 @@ public sealed interface ReplicaCommand {
       implements ReplicaCommand {
     public Free {
       more = List.copyOf(more);
-    }
-
-    public Free(long offset, long lengthBytes) {
-      this(offset, lengthBytes, List.of());
     }
 
     /** Splits the ranges into messages. */
@@ -175,12 +167,7 @@ public sealed interface ReplicaCommand {
       ActorRef<Result<Done>> replyTo,
       @AddedInLaterRelease Optional<OsdId> from,
       @AddedInLaterRelease int newestSnapshot)
-      implements ReplicaCommand {
-    public Receive(
-        int number, int truncateEpoch, ActorRef<Result<Done>> replyTo, Optional<OsdId> from) {
-      this(number, truncateEpoch, replyTo, from, 0);
-    }
-  }
+      implements ReplicaCommand {}
 
   /**
    * Sent by the source to commit a migration attempt. The target then owns the data.

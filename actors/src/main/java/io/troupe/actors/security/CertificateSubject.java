@@ -43,11 +43,6 @@ public record CertificateSubject(
     roles = Set.copyOf(roles);
   }
 
-  /** Creates the subject of a node or trusted client. */
-  public CertificateSubject(String name, Set<Role> roles, String id) {
-    this(name, roles, id, Optional.empty());
-  }
-
   /** Creates the subject of an untrusted client, with a new id. */
   public static CertificateSubject newUntrustedClient(String name, ClientKeyPermissions grant) {
     return new CertificateSubject(
@@ -55,7 +50,8 @@ public record CertificateSubject(
   }
 
   public static CertificateSubject withNewId(String name, Set<Role> roles) {
-    return new CertificateSubject(name, roles, UUID.randomUUID().toString().replace("-", ""));
+    return new CertificateSubject(
+        name, roles, UUID.randomUUID().toString().replace("-", ""), Optional.empty());
   }
 
   /** Returns a certificate's subject; empty if no Troupe cluster issued the certificate. */

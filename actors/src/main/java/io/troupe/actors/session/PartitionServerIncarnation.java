@@ -15,9 +15,6 @@ import java.time.temporal.ChronoUnit;
  */
 public record PartitionServerIncarnation(
     MasterEpoch epoch, long number, @AddedInLaterRelease long toldMicros) {
-  public PartitionServerIncarnation(MasterEpoch epoch, long number) {
-    this(epoch, number, 0);
-  }
 
   public PartitionServerIncarnation toldAt(Instant now) {
     return new PartitionServerIncarnation(

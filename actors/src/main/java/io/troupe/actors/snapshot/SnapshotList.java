@@ -24,15 +24,6 @@ public record SnapshotList(
     snapshots = List.copyOf(snapshots);
   }
 
-  /** Creates a list without a delayed removal. */
-  public SnapshotList(
-      List<SnapshotInfo> snapshots,
-      int removing,
-      Optional<SnapshotSchedule> schedule,
-      Optional<String> scheduleFailure) {
-    this(snapshots, removing, schedule, scheduleFailure, Optional.empty());
-  }
-
   /** Finds a snapshot by its name. */
   public Optional<SnapshotInfo> named(String name) {
     return snapshots.stream().filter(s -> s.name().equals(name)).findAny();

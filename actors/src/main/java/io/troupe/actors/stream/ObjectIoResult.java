@@ -48,14 +48,4 @@ public record ObjectIoResult(int bytes, long incarnation, long end, long sequenc
   public boolean acceptsReplays() {
     return sequence != 0 && incarnation != 0;
   }
-
-  /** Creates the result of an OSD without write replay. */
-  public ObjectIoResult(int bytes, long incarnation, long end) {
-    this(bytes, incarnation, end, 0);
-  }
-
-  /** An ordinary read or write. */
-  public ObjectIoResult(int bytes, long incarnation) {
-    this(bytes, incarnation, 0);
-  }
 }

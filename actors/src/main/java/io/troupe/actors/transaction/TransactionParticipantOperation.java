@@ -57,11 +57,6 @@ public sealed interface TransactionParticipantOperation {
     public Make {
       trees = List.copyOf(trees);
     }
-
-    /** For a directory outside all subtrees. */
-    public Make(int partition, long parent, int mode, int uid, int gid, int newFileReplicas) {
-      this(partition, parent, mode, uid, gid, newFileReplicas, List.of());
-    }
   }
 
   /**
@@ -77,14 +72,6 @@ public sealed interface TransactionParticipantOperation {
       implements TransactionParticipantOperation {
     public Link {
       trees = trees.map(List::copyOf);
-    }
-
-    public Link(long inode, long directory) {
-      this(inode, directory, Optional.empty());
-    }
-
-    public Link(long inode) {
-      this(inode, 0);
     }
 
     @Override
@@ -104,14 +91,6 @@ public sealed interface TransactionParticipantOperation {
       implements TransactionParticipantOperation {
     public Unlink {
       trees = List.copyOf(trees);
-    }
-
-    public Unlink(long inode, long directory) {
-      this(inode, directory, List.of());
-    }
-
-    public Unlink(long inode) {
-      this(inode, 0);
     }
 
     @Override
@@ -136,9 +115,6 @@ public sealed interface TransactionParticipantOperation {
    */
   record Move(long inode, long parent, @AddedInLaterRelease long from)
       implements TransactionParticipantOperation {
-    public Move(long inode, long parent) {
-      this(inode, parent, 0);
-    }
 
     @Override
     public int partition() {

@@ -102,9 +102,6 @@ public sealed interface BufferedMetadataChange {
 
   record Link(FileTime at, long parent, Name name, long inode, @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
-    public Link(FileTime at, long parent, Name name, long inode) {
-      this(at, parent, name, inode, OptionalInt.empty());
-    }
 
     @Override
     public List<Long> guardedBy() {
@@ -120,9 +117,6 @@ public sealed interface BufferedMetadataChange {
   record Unlink(
       FileTime at, long parent, Name name, long inode, @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
-    public Unlink(FileTime at, long parent, Name name, long inode) {
-      this(at, parent, name, inode, OptionalInt.empty());
-    }
 
     @Override
     public List<Long> guardedBy() {
@@ -163,16 +157,6 @@ public sealed interface BufferedMetadataChange {
       long replaced,
       @AddedInLaterRelease OptionalInt uid)
       implements Mutation {
-    public Rename(
-        FileTime at,
-        long parent,
-        Name name,
-        long inode,
-        long newParent,
-        Name newName,
-        long replaced) {
-      this(at, parent, name, inode, newParent, newName, replaced, OptionalInt.empty());
-    }
 
     @Override
     public List<Long> guardedBy() {
@@ -200,13 +184,6 @@ public sealed interface BufferedMetadataChange {
       @AddedInLaterRelease OptionalInt uid,
       @AddedInLaterRelease Optional<AttributeChange> replaced)
       implements Mutation {
-    public SetAttributes(FileTime at, long inode, AttributeChange change, OptionalInt uid) {
-      this(at, inode, change, uid, Optional.empty());
-    }
-
-    public SetAttributes(FileTime at, long inode, AttributeChange change) {
-      this(at, inode, change, OptionalInt.empty());
-    }
 
     @Override
     public List<Long> guardedBy() {

@@ -37,27 +37,6 @@ public record RequestAttemptContext(
     sightings = List.copyOf(sightings);
   }
 
-  /** Creates an attempt without a requester. */
-  public RequestAttemptContext(
-      OperationId operation,
-      boolean isRetry,
-      long incarnation,
-      long deadlineMicros,
-      Optional<MetadataDurability> durability,
-      long holder,
-      boolean exclusive) {
-    this(
-        operation,
-        isRetry,
-        incarnation,
-        deadlineMicros,
-        durability,
-        holder,
-        exclusive,
-        Optional.empty(),
-        List.of());
-  }
-
   /**
    * Returns a copy for the given requester that is valid only while the given entries are
    * unchanged.
@@ -82,7 +61,16 @@ public record RequestAttemptContext(
       long incarnation,
       long deadlineMicros,
       Optional<MetadataDurability> durability) {
-    this(operation, isRetry, incarnation, deadlineMicros, durability, 0, false);
+    this(
+        operation,
+        isRetry,
+        incarnation,
+        deadlineMicros,
+        durability,
+        0,
+        false,
+        Optional.empty(),
+        List.of());
   }
 
   /** Returns a copy for a delegation holder. */

@@ -11,14 +11,4 @@ import io.troupe.actors.schema.AddedInLaterRelease;
  * @param shares whether it hands lock management to the Volume when other clients request locks
  */
 public record SessionOpenCount(
-    long inode, int opens, boolean locks, @AddedInLaterRelease boolean shares) {
-  /** Creates the count of a client that supports locks across clients. */
-  public SessionOpenCount(long inode, int opens, boolean locks) {
-    this(inode, opens, locks, locks);
-  }
-
-  /** Creates a count without locks. */
-  public SessionOpenCount(long inode, int opens) {
-    this(inode, opens, false);
-  }
-}
+    long inode, int opens, boolean locks, @AddedInLaterRelease boolean shares) {}

@@ -208,15 +208,7 @@ public sealed interface VolumeCommand {
       long spareBytes,
       ActorRef<Result<WriteQuotaVoucher>> replyTo,
       @AddedInLaterRelease boolean preallocates)
-      implements Asked {
-    public Vouch(
-        Writer writer,
-        long reachBytes,
-        long spareBytes,
-        ActorRef<Result<WriteQuotaVoucher>> replyTo) {
-      this(writer, reachBytes, spareBytes, replyTo, false);
-    }
-  }
+      implements Asked {}
 
   /** Returns the part of a voucher beyond the given offset. */
   record ReturnVoucher(Writer writer, long reachBytes, ActorRef<Result<Done>> replyTo)
@@ -443,16 +435,6 @@ public sealed interface VolumeCommand {
       changes = List.copyOf(changes);
       opens = List.copyOf(opens);
     }
-
-    public HandOver(
-        long holder,
-        long first,
-        List<BufferedMetadataChange> changes,
-        List<Long> opens,
-        ActorRef<SessionEvent> session,
-        ActorRef<Result<WriteBackBatchAck>> replyTo) {
-      this(holder, first, changes, opens, session, replyTo, Optional.empty());
-    }
   }
 
   /**
@@ -546,14 +528,6 @@ public sealed interface VolumeCommand {
       ActorRef<Result<Done>> replyTo,
       @AddedInLaterRelease long epoch)
       implements Asked {
-    public Reopen(
-        PartitionServerIncarnation incarnation,
-        long round,
-        ActorRef<SessionEvent> session,
-        List<SessionOpenCount> files,
-        ActorRef<Result<Done>> replyTo) {
-      this(incarnation, round, session, files, replyTo, 0);
-    }
 
     public Reopen {
       files = List.copyOf(files);
@@ -583,17 +557,6 @@ public sealed interface VolumeCommand {
       implements Asked {
     public RenewSession {
       verify = List.copyOf(verify);
-    }
-
-    /** Creates a renewal without a holder id and a label. */
-    public RenewSession(
-        UUID id,
-        ActorRef<SessionEvent> session,
-        Optional<NodeProcess> host,
-        List<Long> verify,
-        long reportedEpoch,
-        ActorRef<Result<SessionLease>> replyTo) {
-      this(id, session, host, verify, reportedEpoch, replyTo, 0, "");
     }
   }
 
@@ -640,16 +603,7 @@ public sealed interface VolumeCommand {
       @AddedInLaterRelease boolean shares,
       @AddedInLaterRelease long number,
       @AddedInLaterRelease long epoch)
-      implements Asked {
-    public ClaimLocks(
-        long inode,
-        ActorRef<SessionEvent> session,
-        ActorRef<Result<Done>> replyTo,
-        boolean shares,
-        long number) {
-      this(inode, session, replyTo, shares, number, 0);
-    }
-  }
+      implements Asked {}
 
   /**
    * Reports all held and requested locks of a session on a file that other clients also lock. This
@@ -672,16 +626,6 @@ public sealed interface VolumeCommand {
       ActorRef<Result<FileLockReply>> replyTo,
       @AddedInLaterRelease long epoch)
       implements Asked {
-    public TellLocks(
-        long inode,
-        PartitionServerIncarnation incarnation,
-        ActorRef<SessionEvent> session,
-        long number,
-        List<Lock> held,
-        List<FileLockRequest> requests,
-        ActorRef<Result<FileLockReply>> replyTo) {
-      this(inode, incarnation, session, number, held, requests, replyTo, 0);
-    }
 
     public TellLocks {
       held = List.copyOf(held);
@@ -845,25 +789,6 @@ public sealed interface VolumeCommand {
           0,
           gaplessFrom);
     }
-
-    /** Creates the report of a file that may have holes anywhere. */
-    public ReportSize(
-        long inode,
-        int truncateEpoch,
-        long sizeBytes,
-        FileTime mtime,
-        boolean clearPrivileges,
-        ActorRef<Result<Attributes>> replyTo) {
-      this(
-          inode,
-          truncateEpoch,
-          sizeBytes,
-          mtime,
-          clearPrivileges,
-          replyTo,
-          false,
-          Optional.empty());
-    }
   }
 
   /**
@@ -905,16 +830,7 @@ public sealed interface VolumeCommand {
       @AddedInLaterRelease boolean repeats,
       @AddedInLaterRelease Optional<Long> gaplessFrom,
       @AddedInLaterRelease int gaplessEpoch)
-      implements Repeatable {
-    public BeginTruncate(
-        long inode,
-        long sizeBytes,
-        Optional<ActorRef<SessionEvent>> session,
-        long writtenBytes,
-        ActorRef<Result<AttributesAndLayout>> replyTo) {
-      this(inode, sizeBytes, session, writtenBytes, replyTo, false, Optional.empty(), 0);
-    }
-  }
+      implements Repeatable {}
 
   /** The second phase: clears the pending mark after all OSDs have truncated. */
   record EndTruncate(long inode, int truncateEpoch, ActorRef<Result<Attributes>> replyTo)
@@ -983,12 +899,6 @@ public sealed interface VolumeCommand {
       ActorRef<Result<PrepareVote>> replyTo,
       @AddedInLaterRelease long holder)
       implements Across {
-    public Prepare(
-        TransactionId transaction,
-        List<TransactionParticipantOperation> shares,
-        ActorRef<Result<PrepareVote>> replyTo) {
-      this(transaction, shares, replyTo, 0);
-    }
 
     public Prepare {
       shares = List.copyOf(shares);
@@ -1007,12 +917,7 @@ public sealed interface VolumeCommand {
       boolean carryOut,
       ActorRef<Result<Done>> replyTo,
       @AddedInLaterRelease long holder)
-      implements Across {
-    public Conclude(
-        TransactionId transaction, long ticket, boolean commit, ActorRef<Result<Done>> replyTo) {
-      this(transaction, ticket, commit, replyTo, 0);
-    }
-  }
+      implements Across {}
 
   /**
    * A prepared participant's request for the coordinator's decision; true means commit. EAGAIN

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.NodeRegistrationFixtures;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
@@ -37,9 +37,13 @@ final class CacheLocatorTest {
     for (int i = 0; i < sites.length; i++) {
       services.add(
           new RegisteredNode(
-              new NodeRegistration(node(i), List.of(Role.OSD), "test", Optional.empty(), 0, 0),
+              NodeRegistrationFixtures.create(
+                  node(i), List.of(Role.OSD), "test", Optional.empty(), 0, 0),
               true,
-              0));
+              0,
+              0,
+              false,
+              false));
       labels.add(
           new NodePolicies(
               node(i),
@@ -52,7 +56,8 @@ final class CacheLocatorTest {
             services,
             List.of(),
             ClusterView.EMPTY.keepers(),
-            ProtocolVersions.RELEASE_0_3),
+            ProtocolVersions.RELEASE_0_3,
+            List.of()),
         new SiteTopology("b", ClusterPolicies.NONE.withNodes(labels), distances));
   }
 

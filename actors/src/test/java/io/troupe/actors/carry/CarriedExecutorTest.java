@@ -222,7 +222,8 @@ class CarriedExecutorTest {
             () ->
                 ((CallerRunsThread) Thread.currentThread())
                     .runInline(() -> asyncAction.begin(answer)),
-            "carrying");
+            "carrying",
+            true);
     thread.setDaemon(true);
     thread.start();
     return answer.get(10, TimeUnit.SECONDS);

@@ -19,7 +19,7 @@ class FileLockTableTest {
   private static final int OWNERS = 4;
 
   private final List<String> granted = new ArrayList<>();
-  private final FileLockTable<String> table = new FileLockTable<>(granted::add);
+  private final FileLockTable<String> table = new FileLockTable<>(granted::add, true);
 
   private static Lock lock(long owner, boolean exclusive, long start, long end) {
     return new Lock(name(owner), owner * 10, exclusive, start, end, (int) owner);
@@ -91,7 +91,7 @@ class FileLockTableTest {
     Random random = new Random(seed);
     PerByteLockModel model = new PerByteLockModel();
     granted.clear();
-    FileLockTable<String> locks = new FileLockTable<>(granted::add);
+    FileLockTable<String> locks = new FileLockTable<>(granted::add, true);
     for (int step = 0; step < 60; step++) {
       int start = random.nextInt(BYTES);
       int end = start + random.nextInt(BYTES - start);

@@ -121,7 +121,7 @@ final class InProcessOsdLinkTest {
     assertThat(t.thread()).isSameAs(Thread.currentThread());
     assertThat(t.bytes()).containsExactly(1, 2, 3);
     t.ok();
-    assertThat(get(written)).isEqualTo(Result.ok(new ObjectIoResult(3, INCARNATION)));
+    assertThat(get(written)).isEqualTo(Result.ok(new ObjectIoResult(3, INCARNATION, 0, 0)));
   }
 
   @Test
@@ -163,7 +163,7 @@ final class InProcessOsdLinkTest {
 
     received.remove().ok((byte) 8, (byte) 9);
 
-    assertThat(get(got)).isEqualTo(Result.ok(new ObjectIoResult(2, INCARNATION)));
+    assertThat(get(got)).isEqualTo(Result.ok(new ObjectIoResult(2, INCARNATION, 0, 0)));
     assertThat(to.toArray(ValueLayout.JAVA_BYTE)).containsExactly(8, 9);
   }
 
@@ -188,7 +188,8 @@ final class InProcessOsdLinkTest {
             });
 
     for (int i = 0; i < 3 * WINDOW_REQUESTS; i++) {
-      assertThat(get(write(bytes(i)))).isEqualTo(Result.ok(new ObjectIoResult(1, INCARNATION)));
+      assertThat(get(write(bytes(i))))
+          .isEqualTo(Result.ok(new ObjectIoResult(1, INCARNATION, 0, 0)));
     }
   }
 

@@ -44,7 +44,7 @@ final class KilledServerTest {
         StreamServerProcess other = StreamServerProcess.start()) {
       StreamEndpoint osd = server.endpoint(sameHost);
       assertThat(write(client, osd, 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L)));
+          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L, 0, 0)));
       List<CompletableFuture<Result<ObjectIoResult>>> underWay = new ArrayList<>();
       // More than the window, so that some are queued.
       for (int i = 0; i < 100; i++) {
@@ -63,7 +63,7 @@ final class KilledServerTest {
       // A connection to the dead server's leftovers fails within the connect timeout.
       assertThat(write(client, osd, 1).get(7, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
       assertThat(write(client, other.endpoint(sameHost), 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L)));
+          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L, 0, 0)));
     }
   }
 

@@ -145,7 +145,7 @@ final class MisbehavingStreamClientTest {
                   MemorySegment.ofArray(new byte[100]))
               .toCompletableFuture()
               .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
-      assertThat(r).isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L)));
+      assertThat(r).isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L, 0, 0)));
     }
   }
 
@@ -285,7 +285,7 @@ final class MisbehavingStreamClientTest {
                   .transfer(osd, request, memory)
                   .toCompletableFuture()
                   .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L)));
+          .isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L, 0, 0)));
       assertThat(
               third
                   .transfer(osd, request, memory)

@@ -108,14 +108,14 @@ final class ObjectStreamTest {
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.WRITE, length, 0, length), data)))
-            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L)));
+            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L, 0, 0)));
 
         MemorySegment back = arena.allocate(length);
         assertThat(
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.READ, length, 0, length), back)))
-            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L)));
+            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L, 0, 0)));
 
         assertThat(data.mismatch(back)).isEqualTo(-1);
       }
@@ -230,7 +230,7 @@ final class ObjectStreamTest {
         get(client.transfer(endpoint(true), request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
 
     assertThat(lost).isInstanceOf(Result.Failed.class);
-    assertThat(again).isEqualTo(Result.ok(new ObjectIoResult(3, 0x1234_5678_9abc_def0L)));
+    assertThat(again).isEqualTo(Result.ok(new ObjectIoResult(3, 0x1234_5678_9abc_def0L, 0, 0)));
   }
 
   @ParameterizedTest

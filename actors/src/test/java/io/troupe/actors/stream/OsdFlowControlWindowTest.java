@@ -128,7 +128,7 @@ final class OsdFlowControlWindowTest {
                 .finish(correlation, 0)
                 .orElseThrow()
                 .done()
-                .complete(Result.ok(new ObjectIoResult(1, 1)));
+                .complete(Result.ok(new ObjectIoResult(1, 1, 0, 0)));
             depth[0]--;
             return SendResult.DONE;
           }

@@ -36,19 +36,6 @@ public record VolumeDescription(
             policies.placement(), policies.replicaSelection(), policies.authorization());
   }
 
-  /** Describes a volume with the default policies and snapshot directory. */
-  public VolumeDescription(
-      String name, VolumePolicy policy, int partitions, int metadataReplicas, List<Quota> quotas) {
-    this(
-        name,
-        policy,
-        partitions,
-        metadataReplicas,
-        quotas,
-        VolumePolicyNames.DEFAULT,
-        SnapshotDirectoryNames.DEFAULT);
-  }
-
   public boolean hasDefaultSnapshotDirectory() {
     return snapshotDirectory.equals(SnapshotDirectoryNames.DEFAULT);
   }

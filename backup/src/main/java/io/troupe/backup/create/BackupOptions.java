@@ -20,13 +20,15 @@ public record BackupOptions(
     int packBytes,
     int leafBytes,
     boolean skipsOffline) {
-  public BackupOptions(
-      Share share, boolean isFull, Duration checkpointInterval, int packBytes, int leafBytes) {
-    this(share, isFull, checkpointInterval, packBytes, leafBytes, false);
-  }
 
   public BackupOptions(Share share, boolean isFull) {
-    this(share, isFull, Duration.ofSeconds(30), PackWriter.PACK_BYTES, CatalogEditor.LEAF_BYTES);
+    this(
+        share,
+        isFull,
+        Duration.ofSeconds(30),
+        PackWriter.PACK_BYTES,
+        CatalogEditor.LEAF_BYTES,
+        false);
   }
 
   public BackupOptions withSkipsOffline(boolean skips) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.snapshot.SnapshotDirectoryNames;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.backup.repository.Decoder;
 import io.troupe.backup.repository.Encoder;
@@ -16,7 +17,14 @@ final class VolumeDescriptionTest {
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 1, 2, Optional.empty(), 3);
   private static final VolumeDescription PLAIN =
-      new VolumeDescription("home", POLICY, 2, 3, List.of());
+      new VolumeDescription(
+          "home",
+          POLICY,
+          2,
+          3,
+          List.of(),
+          VolumePolicyNames.DEFAULT,
+          SnapshotDirectoryNames.DEFAULT);
   private static final VolumeDescription WITH_POLICIES =
       new VolumeDescription(
           "home",

@@ -21,6 +21,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -131,7 +132,8 @@ final class LeaseActorWorkload implements AutoCloseable {
   private void granted(LeaseReply.Granted g) {
     granted.incrementAndGet();
     if (!renewing) {
-      node(leaseBenchConfig.first()).tell(new LeaseNodeActor.Release(g.cell(), g.epoch()));
+      node(leaseBenchConfig.first())
+          .tell(new LeaseNodeActor.Release(g.cell(), g.epoch(), Optional.empty()));
       free.release();
     }
   }

@@ -64,6 +64,7 @@ public final class MetadataBench implements Callable<Integer> {
         ConfigurationLoader.load(
             Optional.empty(),
             Map.of("troupe.node.port", "0", "troupe.security", "none"),
-            ConfigFactory.empty()));
+            ConfigFactory.empty()),
+        Optional.empty());
   }
 }

@@ -55,7 +55,8 @@ final class InProcessBenchCluster implements AutoCloseable {
                 ConfigurationLoader.load(
                     Optional.empty(),
                     Map.of("troupe.node.port", "0", "troupe.security", "none"),
-                    ConfigFactory.empty()))));
+                    ConfigFactory.empty()),
+                Optional.empty())));
   }
 
   /** Creates a volume, and opens it on the gateway node. */

@@ -49,15 +49,6 @@ record AuthorizedInodeLookup(
     }
   }
 
-  AuthorizedInodeLookup(
-      CertificateSubject client,
-      VolumeId volume,
-      ProtectionSource source,
-      SearchPermissionCache searchPermissions,
-      boolean requiresParents) {
-    this(client, volume, source, searchPermissions, requiresParents, 0);
-  }
-
   /** Returns a lookup that applies the permissions and subtrees of a snapshot. */
   AuthorizedInodeLookup at(int number) {
     return new AuthorizedInodeLookup(

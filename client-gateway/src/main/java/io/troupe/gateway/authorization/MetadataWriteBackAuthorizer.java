@@ -101,7 +101,8 @@ record MetadataWriteBackAuthorizer(AuthorizedInodeLookup inodeLookup) {
           List<Long> opens =
               c.opens().stream().filter(inode -> failures.get(inode) != Errno.EACCES).toList();
           WriteBackAuthorizationContext restriction =
-              new WriteBackAuthorizationContext(grant().words(), reachable(requested, failures));
+              new WriteBackAuthorizationContext(
+                  grant().words(), reachable(requested, failures), "");
           return AsyncResultCombinators.ok(
               new VolumeCommand.HandOver(
                   c.holder(),

@@ -451,6 +451,7 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             .toList(),
         list.removing(),
         list.schedule(),
+        Optional.empty(),
         Optional.empty());
   }
 }

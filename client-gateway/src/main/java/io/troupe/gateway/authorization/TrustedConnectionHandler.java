@@ -10,6 +10,7 @@ import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.gateway.relay.SessionEventEnvelope;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -28,7 +29,7 @@ record TrustedConnectionHandler(
     implements ClientRequestDispatcher.ConnectionHandler {
   /** Owns the sessions of all trusted clients, which may have no key. No issued key has this id. */
   private static final CertificateSubject TRUSTED =
-      new CertificateSubject("trusted", Set.of(), "0".repeat(32));
+      new CertificateSubject("trusted", Set.of(), "0".repeat(32), Optional.empty());
 
   @Override
   public ActorRef<?> resolve(String address) {

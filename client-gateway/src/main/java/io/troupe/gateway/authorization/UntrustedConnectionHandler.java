@@ -208,7 +208,8 @@ record UntrustedConnectionHandler(
                 c.file().volume(),
                 withSnapshots(this::readFromMaster),
                 searchPermissions,
-                requiresParents()));
+                requiresParents(),
+                0));
     forwardIfAuthorized(
         orReserved(
                 c.file(),
@@ -462,7 +463,8 @@ record UntrustedConnectionHandler(
                         ? readLocally(file, name, maxAge)
                         : readFromMaster(file, name)),
             searchPermissions,
-            requiresParents()));
+            requiresParents(),
+            0));
   }
 
   private AuthorizedInodeLookup.ProtectionSource withSnapshots(

@@ -357,7 +357,8 @@ public final class MetadataWriteBack {
                         List.of(),
                         List.of(),
                         context.opens().get().session(),
-                        r));
+                        r,
+                        Optional.empty()));
     return map(
         answer, t -> t.upTo() >= note.d() && (t.refusedFrom() == 0 || t.refusedFrom() > note.d()));
   }

@@ -257,7 +257,13 @@ final class MetadataWriteBackFlusher {
                 partition,
                 r ->
                     new VolumeCommand.HandOver(
-                        holder, batch.first(), batch.changes(), open, opens.session(), r));
+                        holder,
+                        batch.first(),
+                        batch.changes(),
+                        open,
+                        opens.session(),
+                        r,
+                        Optional.empty()));
     var unused =
         answer
             .exceptionally(

@@ -302,7 +302,7 @@ public final class CachedReads {
       int stored =
           Math.clamp(version.lengthBytes() - request.offsetInObject(), 0, request.lengthBytes());
       ObjectIoResult whole =
-          new ObjectIoResult(request.lengthBytes(), 0, list.get().truncateEpoch());
+          new ObjectIoResult(request.lengthBytes(), 0, list.get().truncateEpoch(), 0);
       Result<ObjectIoResult> result =
           Result.ok(stored < request.lengthBytes() ? whole.withUnwrittenAt(stored) : whole);
       memory.asSlice(stored).fill((byte) 0);

@@ -119,6 +119,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
     return new SparseFileScanner(
         replica,
         sizeBytes,
-        (osd, from) -> cluster.askReplica(osd, file, r -> new ReplicaCommand.FindExtents(from, r)));
+        (osd, from) ->
+            cluster.askReplica(osd, file, r -> new ReplicaCommand.FindExtents(from, r, false)));
   }
 }

@@ -298,7 +298,8 @@ public record OpenFileIo(
             open.file().partition(),
             r ->
                 new VolumeCommand.Durable(
-                    new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, false, r)));
+                    new VolumeCommand.ReportSize(
+                        inode, epoch, sizeBytes, mtime, false, r, false, Optional.empty())));
     return map(
         stored,
         attributes -> {

@@ -39,10 +39,6 @@ public record QuotaVoucherClient(
 
   private static final Duration PAUSE = Duration.ofMillis(100);
 
-  public QuotaVoucherClient(BooleanSupplier hasQuotas, MetadataRpcClient mrc, Timer timer) {
-    this(hasQuotas, mrc, timer, Optional.empty());
-  }
-
   /** Whether a write may end at that offset without a larger voucher. */
   boolean admits(OpenInode open, int truncateEpoch, long end) {
     return !hasQuotas.getAsBoolean()
@@ -126,7 +122,7 @@ public record QuotaVoucherClient(
             file.partition(),
             r ->
                 new VolumeCommand.Vouch(
-                    request.writer(), request.reachBytes(), request.spareBytes(), r));
+                    request.writer(), request.reachBytes(), request.spareBytes(), r, false));
   }
 
   /**

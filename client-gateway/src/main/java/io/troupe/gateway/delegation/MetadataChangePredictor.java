@@ -155,7 +155,8 @@ public final class MetadataChangePredictor {
             List.of(
                 AttributeUpdateRules.afterLinkChange(linked.get(), 1, now),
                 AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
-            List.of(new DelegatedMetadataTable.Entry(parent, name, inode))));
+            List.of(new DelegatedMetadataTable.Entry(parent, name, inode)),
+            Optional.empty()));
   }
 
   /** Only the MRC knows whether the other names of a file lie outside its subtrees. */
@@ -194,7 +195,8 @@ public final class MetadataChangePredictor {
             List.of(
                 found.get().withLinks(0),
                 AttributeUpdateRules.afterEntryChange(directory.get(), -1, now)),
-            List.of(new DelegatedMetadataTable.Entry(parent, name, 0))));
+            List.of(new DelegatedMetadataTable.Entry(parent, name, 0)),
+            Optional.empty()));
   }
 
   /**
@@ -240,7 +242,8 @@ public final class MetadataChangePredictor {
             inodes,
             List.of(
                 new DelegatedMetadataTable.Entry(parent, name, 0),
-                new DelegatedMetadataTable.Entry(newParent, newName, moved.inode()))));
+                new DelegatedMetadataTable.Entry(newParent, newName, moved.inode())),
+            Optional.empty()));
   }
 
   /**
@@ -259,7 +262,8 @@ public final class MetadataChangePredictor {
                         uid,
                         Optional.of(change.replacedIn(rights.map(r -> r.inCluster(a)).orElse(a)))),
                     List.of(AttributeUpdateRules.afterSetAttributes(a, change, now)),
-                    List.of()));
+                    List.of(),
+                    Optional.empty()));
   }
 
   /**
@@ -297,7 +301,8 @@ public final class MetadataChangePredictor {
                 new PredictedMetadataChange(
                     new BufferedMetadataChange.ReturnVoucher(now, writer, reachBytes),
                     List.of(a),
-                    List.of()));
+                    List.of(),
+                    Optional.empty()));
   }
 
   public Optional<PredictedMetadataChange> reportSize(
@@ -318,6 +323,7 @@ public final class MetadataChangePredictor {
                     List.of(
                         AttributeUpdateRules.afterSizeReport(
                             a, sizeBytes, Optional.of(mtime), now)),
-                    List.of()));
+                    List.of(),
+                    Optional.empty()));
   }
 }

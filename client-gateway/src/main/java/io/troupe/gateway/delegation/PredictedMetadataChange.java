@@ -38,13 +38,6 @@ public final class PredictedMetadataChange {
   PredictedMetadataChange(
       BufferedMetadataChange change,
       List<Attributes> inodes,
-      List<DelegatedMetadataTable.Entry> entries) {
-    this(change, inodes, entries, Optional.empty());
-  }
-
-  PredictedMetadataChange(
-      BufferedMetadataChange change,
-      List<Attributes> inodes,
       List<DelegatedMetadataTable.Entry> entries,
       Optional<Cost> cost) {
     this.cost = cost;
@@ -63,7 +56,8 @@ public final class PredictedMetadataChange {
         List.of(
             AttributeUpdateRules.afterLinkChange(file, -1, unlink.at()),
             AttributeUpdateRules.afterEntryChange(directory, 0, unlink.at())),
-        List.of(new DelegatedMetadataTable.Entry(unlink.parent(), unlink.name(), 0)));
+        List.of(new DelegatedMetadataTable.Entry(unlink.parent(), unlink.name(), 0)),
+        Optional.empty());
   }
 
   public Optional<Cost> cost() {

@@ -9,12 +9,7 @@ package io.troupe.gateway.fs;
  * @param notCompared the number of ranges of which a replica could not be read or repaired
  */
 public record CheckedContent(long bytes, long mended, long damagedObjects, long notCompared) {
-  public static final CheckedContent NOTHING = new CheckedContent(0, 0, 0);
-
-  /** Creates a result in which all replicas were compared. */
-  public CheckedContent(long bytes, long repaired, long damagedObjects) {
-    this(bytes, repaired, damagedObjects, 0);
-  }
+  public static final CheckedContent NOTHING = new CheckedContent(0, 0, 0, 0);
 
   public CheckedContent and(CheckedContent other) {
     return new CheckedContent(

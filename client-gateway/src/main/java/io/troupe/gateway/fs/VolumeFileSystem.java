@@ -85,35 +85,6 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final SnapshotRouter router;
 
   /**
-   * Creates a file system without write replay.
-   *
-   * @param mrc the MRC client, which {@linkplain MetadataRpcClient#in names} the gateway actor;
-   *     without one, the calling threads process the messages
-   * @param retry the retry policy for busy OSDs and files that are being truncated
-   * @param session receives the session's events; must not be shared, since each instance reports
-   *     its own opens
-   */
-  public VolumeFileSystem(
-      VolumeId volume,
-      ClusterRpcClient cluster,
-      MetadataRpcClient mrc,
-      StripedIo io,
-      RetryExecutor retry,
-      ActorRef<SessionEvent> session,
-      Clock clock) {
-    this(
-        volume,
-        cluster,
-        mrc,
-        io,
-        retry,
-        session,
-        clock,
-        FlushSafetyRules.ALL,
-        new WriteMemoryBudget(0, retry.limit(), retry.timer()));
-  }
-
-  /**
    * Creates a file system that replays the writes that OSDs lose.
    *
    * @param memory the budget that all volumes of the client share
@@ -127,28 +98,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       ActorRef<SessionEvent> session,
       Clock clock,
       WriteMemoryBudget memory) {
-    this(volume, cluster, mrc, io, retry, session, clock, FlushSafetyRules.ALL, memory);
-  }
-
-  VolumeFileSystem(
-      VolumeId volume,
-      ClusterRpcClient cluster,
-      MetadataRpcClient plain,
-      StripedIo io,
-      RetryExecutor retry,
-      ActorRef<SessionEvent> session,
-      Clock clock,
-      FlushSafetyRules rules,
-      WriteMemoryBudget memory) {
     this(
         volume,
         cluster,
-        plain,
+        mrc,
         io,
         retry,
         session,
         clock,
-        rules,
+        FlushSafetyRules.ALL,
         memory,
         DelegationClientOptions.random());
   }

@@ -13,10 +13,6 @@ import io.troupe.actors.quota.Quota;
  * @param freeInodes how many more a quota allows; {@link Long#MAX_VALUE} without one
  */
 public record VolumeStatistics(long totalBytes, long freeBytes, long inodes, long freeInodes) {
-  /** Creates statistics without an inode quota. */
-  public VolumeStatistics(long totalBytes, long freeBytes, long inodes) {
-    this(totalBytes, freeBytes, inodes, Long.MAX_VALUE);
-  }
 
   /** Applies each limit of the quota that leaves less free than the current values. */
   VolumeStatistics limitedBy(Quota quota) {

@@ -129,7 +129,8 @@ final class VolumeUsageCollector {
               UsableSpace.of(
                   redundancy, osds.stream().map(NodeRegistration::capacityBytes).toList()),
               UsableSpace.of(redundancy, osds.stream().map(NodeRegistration::freeBytes).toList()),
-              usages.stream().mapToLong(VolumeUsage::inodes).sum());
+              usages.stream().mapToLong(VolumeUsage::inodes).sum(),
+              Long.MAX_VALUE);
         });
   }
 
@@ -177,7 +178,9 @@ final class VolumeUsageCollector {
             .toCompletableFuture();
     timer.after(
         TIMEOUT,
-        () -> answer.complete(Result.ok(lastKnown.getOrDefault(partition, new VolumeUsage(0, 0)))));
+        () ->
+            answer.complete(
+                Result.ok(lastKnown.getOrDefault(partition, new VolumeUsage(0, 0, 0, List.of())))));
     return answer;
   }
 }

@@ -83,6 +83,6 @@ record LiveTreeRemover(
                       ? fs.removeDirectory(name.directory(), name.name())
                       : fs.unlink(name.directory(), name.name())));
     }
-    return new RestoreAction(RestoreAction.Kind.DELETE, file.type(), path);
+    return new RestoreAction(RestoreAction.Kind.DELETE, file.type(), path, Optional.empty());
   }
 }

@@ -11,9 +11,6 @@ import java.util.Optional;
  * @param oldPath for a move, the path that the directory had before the restore
  */
 public record RestoreAction(Kind kind, FileType type, String path, Optional<String> oldPath) {
-  RestoreAction(Kind kind, FileType type, String path) {
-    this(kind, type, path, Optional.empty());
-  }
 
   /** What the restore does with the path. */
   public enum Kind {

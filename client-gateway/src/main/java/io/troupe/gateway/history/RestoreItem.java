@@ -35,6 +35,6 @@ record RestoreItem(
   }
 
   RestoreAction action(RestoreAction.Kind kind) {
-    return new RestoreAction(kind, wanted.attributes().type(), path);
+    return new RestoreAction(kind, wanted.attributes().type(), path, Optional.empty());
   }
 }

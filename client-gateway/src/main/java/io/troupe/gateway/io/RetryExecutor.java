@@ -29,14 +29,9 @@ public record RetryExecutor(Timer timer, Duration limit, Duration longest, boole
   /** The first delay is about the time in which an OSD carries a few requests out. */
   private static final Backoff BACKOFF = Backoff.ofMillis(2, 250);
 
-  /** Creates a policy that eventually gives up. */
-  public RetryExecutor(Timer timer, Duration limit, Duration totalLimit) {
-    this(timer, limit, totalLimit, false);
-  }
-
   /** Creates a policy with the same timeout for live and unreachable peers. */
   public RetryExecutor(Timer timer, Duration limit) {
-    this(timer, limit, limit);
+    this(timer, limit, limit, false);
   }
 
   private static final Set<Errno> TRANSIENT_ERRORS =

@@ -42,10 +42,6 @@ public final class ThrottledObjectIo {
 
   private final Map<Key, RequestQueue> queues = new HashMap<>();
 
-  public ThrottledObjectIo(ObjectIo delegate, RetryExecutor retry) {
-    this(delegate, retry, FileDataLocator.UNKNOWN);
-  }
-
   public ThrottledObjectIo(
       ObjectIo delegate, RetryExecutor retry, FileDataLocator fileDataLocator) {
     this.delegate = delegate;

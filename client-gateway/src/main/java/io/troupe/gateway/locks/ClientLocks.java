@@ -61,7 +61,8 @@ public final class ClientLocks {
   private final AtomicLong numbers = new AtomicLong();
 
   // Guarded by this.
-  private final FileLockTable<PendingLockRequest> localLocks = new FileLockTable<>(this::granted);
+  private final FileLockTable<PendingLockRequest> localLocks =
+      new FileLockTable<>(this::granted, true);
   private final Map<Long, MultiClientLockState<PendingLockRequest>> shared = new HashMap<>();
 
   /**

@@ -380,7 +380,8 @@ final class OpenCountStateMachine {
         i.remove();
         boolean mayHaveLocks = locks.getOrDefault(inode, LockClaim.ASKED) != LockClaim.ASKED;
         files.add(
-            new SessionOpenCount(inode, Objects.requireNonNull(counts.get(inode)), mayHaveLocks));
+            new SessionOpenCount(
+                inode, Objects.requireNonNull(counts.get(inode)), mayHaveLocks, mayHaveLocks));
         inodes.add(inode);
       }
     }

@@ -54,11 +54,7 @@ public sealed interface ClientRequestEnvelope extends KryoSerializable {
       int rights,
       ActorRef<Result<byte[]>> replyTo,
       @AddedInLaterRelease int snapshot)
-      implements ToGate {
-    public Use(FileId file, OptionalInt uid, int rights, ActorRef<Result<byte[]>> replyTo) {
-      this(file, uid, rights, replyTo, 0);
-    }
-  }
+      implements ToGate {}
 
   /**
    * The session heartbeat, sent every second with the names of the client's live and ended

@@ -49,8 +49,8 @@ final class VolumeGatewayActorTest {
         };
     List<Thread> threads =
         List.of(
-            new CallerRunsThread(calls, "reader-1"),
-            new CallerRunsThread(calls, "reader-2"),
+            new CallerRunsThread(calls, "reader-1", true),
+            new CallerRunsThread(calls, "reader-2", true),
             new Thread(stopInBetween));
 
     threads.forEach(Thread::start);

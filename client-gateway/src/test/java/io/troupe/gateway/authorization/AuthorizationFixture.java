@@ -61,6 +61,7 @@ final class AuthorizationFixture {
                 ? AsyncResultCombinators.ok(inodes.get(file.inode()))
                 : AsyncResultCombinators.failed(Errno.ENOENT),
         new SearchPermissionCache(nanoClock),
-        true);
+        true,
+        0);
   }
 }

@@ -98,7 +98,7 @@ final class PolicyAuthorizerTest {
             List.of(),
             nobody(),
             nobody(),
-            Optional.of(new WriteBackAuthorizationContext("rw", List.of()))));
+            Optional.of(new WriteBackAuthorizationContext("rw", List.of(), ""))));
   }
 
   private static BufferedMetadataChange mkdir(long parent, long inode) {

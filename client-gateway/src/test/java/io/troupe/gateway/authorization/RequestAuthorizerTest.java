@@ -37,6 +37,7 @@ import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.SessionOpenCountFixtures;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import java.time.Duration;
 import java.util.HashMap;
@@ -100,7 +101,7 @@ final class RequestAuthorizerTest {
     return authorizer
         .authorize(
             new ClientRequestEnvelope.Use(
-                new FileId(VOLUME, inode), OptionalInt.of(uid), rights, nobody()))
+                new FileId(VOLUME, inode), OptionalInt.of(uid), rights, nobody(), 0))
         .toCompletableFuture()
         .join();
   }
@@ -201,9 +202,11 @@ final class RequestAuthorizerTest {
                 VOLUME,
                 authorizer.inodeLookup().source(),
                 new SearchPermissionCache(() -> 0),
-                true));
+                true,
+                0));
     VolumeCommand.Change report =
-        new VolumeCommand.ReportSize(3, 0, 40, FileTime.EPOCH, false, nobody());
+        new VolumeCommand.ReportSize(
+            3, 0, 40, FileTime.EPOCH, false, nobody(), false, Optional.empty());
 
     assertThat(
             List.of(
@@ -220,17 +223,20 @@ final class RequestAuthorizerTest {
     file(4, ROOT, 0600, OTHER_USER, OTHER_USER);
     file(5, ROOT, 0600, OWN, OWN);
     List<SessionOpenCount> all =
-        LongStream.of(3, 4, 5, 6).mapToObj(inode -> new SessionOpenCount(inode, 1, true)).toList();
+        LongStream.of(3, 4, 5, 6)
+            .mapToObj(inode -> SessionOpenCountFixtures.create(inode, 1, true))
+            .toList();
 
     VolumeCommand passed =
         authorizer
             .authorize(
                 new VolumeCommand.Reopen(
-                    new PartitionServerIncarnation(new MasterEpoch(1), 1),
+                    new PartitionServerIncarnation(new MasterEpoch(1), 1, 0),
                     1,
                     nobody(),
                     all,
-                    nobody()))
+                    nobody(),
+                    0))
             .toCompletableFuture()
             .join()
             .orThrow();
@@ -252,7 +258,9 @@ final class RequestAuthorizerTest {
     List<BufferedMetadataChange> changes =
         LongStream.of(3, 4)
             .<BufferedMetadataChange>mapToObj(
-                parent -> new BufferedMetadataChange.Unlink(FileTime.EPOCH, parent, NAME, 9))
+                parent ->
+                    new BufferedMetadataChange.Unlink(
+                        FileTime.EPOCH, parent, NAME, 9, OptionalInt.empty()))
             .toList();
     VolumeCommand.HandOver batch =
         new VolumeCommand.HandOver(
@@ -262,7 +270,7 @@ final class RequestAuthorizerTest {
             List.of(3L, 9L),
             nobody(),
             nobody(),
-            Optional.of(new WriteBackAuthorizationContext("rw", List.of(3L))));
+            Optional.of(new WriteBackAuthorizationContext("rw", List.of(3L), "")));
 
     VolumeCommand claim =
         authorized(new VolumeCommand.Claim(7, List.of(3L, 4L, 9L), nobody(), 5)).orThrow();
@@ -274,7 +282,7 @@ final class RequestAuthorizerTest {
     assertThat(passed.restriction())
         .contains(
             new WriteBackAuthorizationContext(
-                authorizer.inodeLookup().grant().words(), List.of(4L)));
+                authorizer.inodeLookup().grant().words(), List.of(4L), ""));
     assertThat(passed.opens()).containsExactly(9L);
     assertThat(outcome(authorized(batch))).as("outside of an attempt").isEqualTo("EINVAL");
   }
@@ -289,10 +297,12 @@ final class RequestAuthorizerTest {
     RequestAuthorizer unlimited =
         new RequestAuthorizer(
             new AuthorizedInodeLookup(
-                client, VOLUME, limited.source(), limited.searchPermissions(), true));
+                client, VOLUME, limited.source(), limited.searchPermissions(), true, 0));
     List<BufferedMetadataChange> changes =
-        List.of(new BufferedMetadataChange.Unlink(FileTime.EPOCH, ROOT, NAME, 9));
-    VolumeCommand batch = new VolumeCommand.HandOver(7, 1, changes, List.of(), nobody(), nobody());
+        List.of(
+            new BufferedMetadataChange.Unlink(FileTime.EPOCH, ROOT, NAME, 9, OptionalInt.empty()));
+    VolumeCommand batch =
+        new VolumeCommand.HandOver(7, 1, changes, List.of(), nobody(), nobody(), Optional.empty());
 
     assertThat(outcome(unlimited.authorize(batch).toCompletableFuture().join()))
         .isEqualTo("EINVAL");

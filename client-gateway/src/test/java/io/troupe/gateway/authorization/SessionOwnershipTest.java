@@ -45,7 +45,8 @@ final class SessionOwnershipTest {
             new VolumeId(new UUID(1, 1)),
             (file, entry) -> AsyncResultCombinators.failed(Errno.ENOENT, ""),
             new SearchPermissionCache(() -> 0),
-            false);
+            false,
+            0);
     return new RequestAuthorizer(authorizedInodeLookup)
         .authorize(command)
         .toCompletableFuture()
@@ -55,7 +56,8 @@ final class SessionOwnershipTest {
 
   private static UUID renewed(String name, UUID id) {
     var sent =
-        new VolumeCommand.RenewSession(id, nobody(), Optional.empty(), List.of(), 0, nobody());
+        new VolumeCommand.RenewSession(
+            id, nobody(), Optional.empty(), List.of(), 0, nobody(), 0, "");
     return ((VolumeCommand.RenewSession) authorized(name, sent)).id();
   }
 

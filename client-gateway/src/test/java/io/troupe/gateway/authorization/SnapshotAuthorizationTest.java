@@ -72,7 +72,8 @@ final class SnapshotAuthorizationTest {
             VOLUME,
             new Permissions(0),
             new SearchPermissionCache(() -> 0),
-            true));
+            true,
+            0));
   }
 
   private static String outcome(CompletionStage<? extends Result<?>> stage) {
@@ -200,7 +201,8 @@ final class SnapshotAuthorizationTest {
                     1, "s", FileTime.EPOCH, SnapshotInfo.Origin.MANUAL, List.of("other-host"))),
             0,
             Optional.empty(),
-            Optional.of("other-host is busy"));
+            Optional.of("other-host is busy"),
+            Optional.empty());
 
     Object shown =
         RequestAuthorizer.filterReply(

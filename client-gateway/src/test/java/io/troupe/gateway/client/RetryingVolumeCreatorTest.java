@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -17,6 +16,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.NodeRegistrationFixtures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,16 +37,17 @@ final class RetryingVolumeCreatorTest {
     List<RegisteredNode> services = new ArrayList<>();
     for (int n = 0; n < nodes; n++) {
       var service =
-          new NodeRegistration(
+          NodeRegistrationFixtures.create(
               new NodeId(new UUID(0, n)),
               List.of(Role.MRC, Role.OSD),
               "h" + (n % hosts) + ":" + n,
               Optional.empty(),
               1,
               1);
-      services.add(new RegisteredNode(service, n < online, 0));
+      services.add(new RegisteredNode(service, n < online, 0, 0, false, false));
     }
-    return new ClusterView(ViewVersion.NONE, services, List.of(), Optional.empty(), protocol);
+    return new ClusterView(
+        ViewVersion.NONE, services, List.of(), Optional.empty(), protocol, List.of());
   }
 
   @ParameterizedTest

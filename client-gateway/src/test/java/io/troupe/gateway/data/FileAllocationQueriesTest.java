@@ -3,7 +3,6 @@ package io.troupe.gateway.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
@@ -13,6 +12,7 @@ import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.metadata.MetadataRpcClient;
@@ -32,10 +32,13 @@ final class FileAllocationQueriesTest {
 
   private static RegisteredNode osd(NodeId node, long freeBytes, boolean isOnline) {
     return new RegisteredNode(
-        new NodeRegistration(
+        NodeRegistrationFixtures.create(
             node, List.of(Role.OSD), "h:1", Optional.empty(), CAPACITY_BYTES, freeBytes),
         isOnline,
-        0);
+        0,
+        0,
+        false,
+        false);
   }
 
   /** Asks about a set whose master and second member are empty. */

@@ -26,7 +26,7 @@ import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
@@ -108,7 +108,7 @@ final class FileFlusherTest {
       switch (asked) {
         case VolumeCommand.GetIncarnation get -> {
           return CompletableFuture.completedFuture(
-              (Result<T>) Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7)));
+              (Result<T>) Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7, 0)));
         }
         case VolumeCommand.Once(var id, VolumeCommand.ReportSize report) -> onReport(report);
         case VolumeCommand.Once(var id, VolumeCommand.Durable(VolumeCommand.ReportSize report)) -> {
@@ -157,7 +157,7 @@ final class FileFlusherTest {
         isAlive,
         FlushSafetyRules.ALL,
         new UncommittedWriteReplayer(
-            new StripedIo(new ThrottledObjectIo(none, retry)),
+            new StripedIo(ThrottledObjectIoFixtures.create(none, retry)),
             new WriteMemoryBudget(0, retry.limit(), retry.timer()),
             GatewayMailbox.NONE));
   }
@@ -186,8 +186,8 @@ final class FileFlusherTest {
 
   @Test
   void succeedsIfNoOsdHasRestarted() {
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT)));
-    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(6, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT, false)));
+    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(6, BOOT, false)));
     write(ONE, 5);
     write(TWO, 6);
 
@@ -197,8 +197,8 @@ final class FileFlusherTest {
 
   @Test
   void writesLostByARestartFailOnce() {
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT)));
-    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(6, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT, false)));
+    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(6, BOOT, false)));
     write(ONE, 5);
     write(TWO, 6);
 
@@ -210,7 +210,7 @@ final class FileFlusherTest {
 
   @Test
   void writesBeforeAndAfterARestartFail() {
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT, false)));
     write(ONE, 5);
     write(ONE, 7);
 
@@ -219,14 +219,14 @@ final class FileFlusherTest {
 
   @Test
   void retriedSyncStillDetectsARestart() {
-    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(6, BOOT)));
+    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(6, BOOT, false)));
     write(ONE, 5);
     write(TWO, 6);
 
     assertEio(flush());
 
     assertThat(open.isClean()).isFalse();
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT, false)));
     write(ONE, 7);
     assertEio(flush());
     assertThat(flush()).isEqualTo(Result.ok(Done.DONE));
@@ -234,7 +234,7 @@ final class FileFlusherTest {
 
   @Test
   void unacknowledgedWriteIsStillSynced() {
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(7, BOOT, false)));
     open.content().beginWrite(List.of(ONE), 1);
 
     assertThat(flush()).isEqualTo(Result.ok(Done.DONE));
@@ -269,7 +269,8 @@ final class FileFlusherTest {
       timer.after(limit, () -> answer.complete(Result.failed(Errno.ETIMEDOUT, "no answer")));
       if (!losesNext) {
         timer.after(
-            latency, () -> answer.complete((Result<T>) Result.ok(new DataSyncReply(5, BOOT))));
+            latency,
+            () -> answer.complete((Result<T>) Result.ok(new DataSyncReply(5, BOOT, false))));
       }
       losesNext = false;
       return answer;
@@ -297,7 +298,7 @@ final class FileFlusherTest {
             return asked.getLast().minus(asked.getFirst()).toSeconds() < 3
                 ? new CompletableFuture<>()
                 : CompletableFuture.completedFuture(
-                    (Result<T>) Result.ok(new DataSyncReply(5, BOOT)));
+                    (Result<T>) Result.ok(new DataSyncReply(5, BOOT, false)));
           }
         };
     RetryExecutor retry = new RetryExecutor(timer, Duration.ofSeconds(30));
@@ -336,7 +337,8 @@ final class FileFlusherTest {
   private Result<Done> synced(Duration latency, boolean losesFirst, boolean isAlive) {
     SimTimer timer = new SimTimer(0);
     SlowOsd slow = new SlowOsd(timer, latency, losesFirst);
-    RetryExecutor p = new RetryExecutor(timer, Duration.ofSeconds(30), Duration.ofMinutes(10));
+    RetryExecutor p =
+        new RetryExecutor(timer, Duration.ofSeconds(30), Duration.ofMinutes(10), false);
     FileFlusher patient = flush(slow, p, MetadataDurability.ALWAYS, osd -> isAlive);
     open = open(patient);
     write(ONE, 5);
@@ -368,7 +370,7 @@ final class FileFlusherTest {
     assertThat(scriptedCluster.reports).hasSize(1);
     assertThat(scriptedCluster.reports.getFirst().sizeBytes()).isEqualTo(100);
     assertThat(flushed).isNotDone();
-    scriptedCluster.lateSync.complete(Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.lateSync.complete(Result.ok(new DataSyncReply(5, BOOT, false)));
     assertThat(flushed).isCompletedWithValue(Result.ok(Done.DONE));
     assertThat(open.isClean()).isTrue();
   }
@@ -379,7 +381,7 @@ final class FileFlusherTest {
 
     assertThat(open.content().sizeBytes()).isEqualTo(100);
     assertThat(open.isClean()).isFalse();
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT, false)));
     assertThat(flush.flush(open, FlushDurabilityLevel.CLOSE).toCompletableFuture().join())
         .isEqualTo(Result.ok(Done.DONE));
     assertThat(scriptedCluster.reports).hasSize(1);
@@ -388,7 +390,7 @@ final class FileFlusherTest {
 
   @Test
   void failedSizeReportFailsTheFlushAndIsRepeated() {
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT, false)));
     scriptedCluster.refusal = Optional.of(Result.failed(Errno.ENOSPC, "full"));
 
     assertThat(written(100).join())
@@ -409,8 +411,8 @@ final class FileFlusherTest {
   private final OpenInode openLazily = open(lazily);
 
   private void wrote(long endOffset) {
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT)));
-    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT, false)));
+    scriptedCluster.answers.put(TWO, Result.ok(new DataSyncReply(5, BOOT, false)));
     writeTo(openLazily, endOffset);
   }
 
@@ -447,7 +449,7 @@ final class FileFlusherTest {
   void fsyncFailsIfAnOsdRebootedWithAPendingSync() {
     wrote(100);
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.CLOSE));
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT + 1)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT + 1, false)));
 
     assertEio(lazily.flush(openLazily, FlushDurabilityLevel.FSYNC).toCompletableFuture().join());
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.FSYNC));
@@ -457,7 +459,7 @@ final class FileFlusherTest {
   void osdProcessRestartLosesNoClosedData() {
     wrote(100);
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.CLOSE));
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT, false)));
 
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.FSYNC));
   }
@@ -474,7 +476,7 @@ final class FileFlusherTest {
 
     wrote(200);
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.CLOSE));
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT + 1)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(6, BOOT + 1, false)));
     assertEio(lazily.flush(openLazily, FlushDurabilityLevel.STABLE).toCompletableFuture().join());
     assertThat(openLazily.hasUnreportedLoss()).isTrue();
     assertDone(lazily.flush(openLazily, FlushDurabilityLevel.FSYNC));
@@ -487,7 +489,7 @@ final class FileFlusherTest {
     var xlocs = Optional.of(new ReplicaLocationList(1, List.of(location)));
     OpenInode file =
         lazily.opened(open.file(), new AttributesAndLayout(ATTRIBUTES, xlocs, Optional.empty()));
-    scriptedCluster.answers.put(set, Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.answers.put(set, Result.ok(new DataSyncReply(5, BOOT, false)));
     file.content().acknowledged(set, 5);
 
     assertDone(lazily.flush(file, FlushDurabilityLevel.CLOSE));
@@ -560,7 +562,7 @@ final class FileFlusherTest {
     var fsync = lazily.flush(openLazily, FlushDurabilityLevel.FSYNC);
 
     assertThat(running.toCompletableFuture()).isNotDone();
-    scriptedCluster.lateSync.complete(Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.lateSync.complete(Result.ok(new DataSyncReply(5, BOOT, false)));
     assertDone(closing);
     assertDone(fsync);
     assertThat(scriptedCluster.synced).hasExactlyElementsOfTypes(VolumeCommand.Sync.class);
@@ -570,7 +572,7 @@ final class FileFlusherTest {
   @Test
   void fsyncSyncsTheMrcEvenWithDurabilityAlways() {
     assertDone(flush.flush(open, FlushDurabilityLevel.FSYNC));
-    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT)));
+    scriptedCluster.answers.put(ONE, Result.ok(new DataSyncReply(5, BOOT, false)));
     assertDone(written(100));
     assertDone(flush.flush(open, FlushDurabilityLevel.FSYNC));
 

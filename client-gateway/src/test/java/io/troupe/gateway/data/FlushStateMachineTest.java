@@ -78,7 +78,7 @@ final class FlushStateMachineTest {
 
     assertThat(answers).containsExactly("first failed");
     assertThat(next).contains(new FlushAction.Sync(OSD, false));
-    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1))));
+    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false))));
     assertThat(answers).containsExactly("first failed", "second", "third");
     assertThat(core.isIdle()).isTrue();
   }
@@ -89,7 +89,7 @@ final class FlushStateMachineTest {
     write();
     assertThat(flush("relaxed", FlushDurabilityLevel.CLOSE))
         .containsExactly(new FlushAction.Sync(OSD, true));
-    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1)));
+    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false)));
 
     environment.syncsLater = false;
     write();
@@ -115,10 +115,10 @@ final class FlushStateMachineTest {
     flush("another close", FlushDurabilityLevel.CLOSE);
     write();
 
-    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1))));
+    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false))));
     assertThat(answers).containsExactly("first");
 
-    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1))));
+    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false))));
     assertThat(answers).containsExactly("first", "close");
 
     execute(core.onMetadataSynced(Result.ok(Done.DONE)));
@@ -144,7 +144,7 @@ final class FlushStateMachineTest {
 
     core.onReported(Result.failed(Errno.EIO));
     assertThat(content.hasReport()).isTrue();
-    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1))));
+    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false))));
     assertThat(answers).containsExactly("close");
     assertThat(core.isClean()).isFalse();
   }
@@ -177,7 +177,7 @@ final class FlushStateMachineTest {
     environment.soleWriterSince = 1;
     grow(sizeBytes);
     flush("first", FlushDurabilityLevel.DATASYNC);
-    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1)));
+    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false)));
     execute(core.onReported(attributesWithSize(sizeBytes)));
   }
 
@@ -188,7 +188,7 @@ final class FlushStateMachineTest {
 
     assertThat(flush("second", FlushDurabilityLevel.DATASYNC))
         .containsExactly(new FlushAction.Sync(OSD, false));
-    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1))));
+    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false))));
 
     assertThat(answers).containsExactly("first", "second");
     assertThat(content.hasReport()).isTrue();
@@ -259,7 +259,7 @@ final class FlushStateMachineTest {
     flush("queued", FlushDurabilityLevel.DATASYNC);
     flush("close", FlushDurabilityLevel.CLOSE);
 
-    List<FlushAction> next = core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1)));
+    List<FlushAction> next = core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false)));
     execute(next);
 
     assertThat(answers).containsExactly("first", "running");
@@ -283,7 +283,7 @@ final class FlushStateMachineTest {
     syncAsSoleWriter(100);
     grow(50);
     flush("close", FlushDurabilityLevel.CLOSE);
-    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1)));
+    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false)));
     core.onReported(attributesWithSize(100));
 
     assertThat(flush("second", FlushDurabilityLevel.DATASYNC))
@@ -297,7 +297,7 @@ final class FlushStateMachineTest {
     grow(1);
     assertThat(core.reportDuringFlush()).hasSize(1);
 
-    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1))));
+    execute(core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false))));
 
     assertThat(answers).containsExactly("close");
     assertThat(core.isIdle()).isFalse();
@@ -342,7 +342,7 @@ final class FlushStateMachineTest {
     // then replayed to incarnation 6, so no retained write is older
     content.acknowledged(OSD, 5, true);
     flush("close", FlushDurabilityLevel.CLOSE);
-    Result<DataSyncReply> migrated = Result.ok(new DataSyncReply(6, 1));
+    Result<DataSyncReply> migrated = Result.ok(new DataSyncReply(6, 1, false));
 
     assertThat(core.onSynced(OSD, migrated)).containsExactly(new FlushAction.Replay(OSD, 6));
     core.onReplayed(OSD, Result.ok(6L));

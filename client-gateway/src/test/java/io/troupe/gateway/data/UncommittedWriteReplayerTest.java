@@ -19,7 +19,7 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.io.Timer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -62,7 +62,7 @@ final class UncommittedWriteReplayerTest {
   private final UncommittedWriteReplayer writeReplayer =
       new UncommittedWriteReplayer(
           new StripedIo(
-              new ThrottledObjectIo(
+              ThrottledObjectIoFixtures.create(
                   (osd, request, bytes, patience) -> answers.apply(request),
                   new RetryExecutor(NONE, TIMEOUT))),
           memory,
@@ -176,7 +176,7 @@ final class UncommittedWriteReplayerTest {
             OSD,
             new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, LENGTH, 0, 1),
             MemorySegment.NULL)
-        .accept(Result.ok(new ObjectIoResult(LENGTH, incarnation).withUnwrittenAt(0)));
+        .accept(Result.ok(new ObjectIoResult(LENGTH, incarnation, 0, 0).withUnwrittenAt(0)));
     return read.isCurrent();
   }
 }

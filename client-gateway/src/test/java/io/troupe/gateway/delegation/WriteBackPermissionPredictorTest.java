@@ -72,7 +72,7 @@ final class WriteBackPermissionPredictorTest {
   private boolean defers(Attributes file, AttributeChange change) {
     return rights.allow(
         new BufferedMetadataChange.SetAttributes(
-            FileTime.EPOCH, file.inode(), change, OptionalInt.of(1001)),
+            FileTime.EPOCH, file.inode(), change, OptionalInt.of(1001), Optional.empty()),
         NOBODY);
   }
 

@@ -36,7 +36,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
@@ -247,11 +247,11 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
 
   /** One more client, with a session of its own. */
   VolumeFileSystem client(RetryExecutor retry, MetadataDurability durability) {
-    return new VolumeFileSystem(
+    return VolumeFileSystemFixtures.create(
         new VolumeId(new UUID(0, 1)),
         this,
         new MetadataRpcClient(this, retry, durability),
-        new StripedIo(new ThrottledObjectIo(this, retry)),
+        new StripedIo(ThrottledObjectIoFixtures.create(this, retry)),
         retry,
         TestInbox.<SessionEvent>create().getRef(),
         sim);
@@ -275,7 +275,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
   }
 
   private PartitionServerIncarnation currentIncarnation() {
-    return new PartitionServerIncarnation(new MasterEpoch(1), incarnation)
+    return new PartitionServerIncarnation(new MasterEpoch(1), incarnation, 0)
         .toldAt(sim.instant().plus(clockAhead));
   }
 
@@ -444,7 +444,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
       case VolumeCommand.Describe d ->
           now(Result.ok(description().withNoOtherOpener(!hasOtherOpener)));
       case VolumeCommand.GetAttributes g -> now(Result.ok(attributes()));
-      case VolumeCommand.GetUsage g -> now(Result.ok(new VolumeUsage(7, size)));
+      case VolumeCommand.GetUsage g -> now(Result.ok(new VolumeUsage(7, size, 0, List.of())));
       case VolumeCommand.ReportSize r -> {
         if (r.truncateEpoch() != epoch && pending.isPresent()) {
           var unused = truncating.thenCompose(before -> finishTruncate());
@@ -631,7 +631,7 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
           if (!(c instanceof ReplicaCommand.Sync sync && sync.soon())) {
             osd.sync();
           }
-          return as(now(Result.ok(new DataSyncReply(osd.incarnation, osd.incarnation))));
+          return as(now(Result.ok(new DataSyncReply(osd.incarnation, osd.incarnation, false))));
         });
   }
 
@@ -668,19 +668,20 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
               MemorySegment.ofArray(object).asSlice(r.offsetInObject(), r.lengthBytes());
           if (r.kind() == ObjectRequest.Kind.READ) {
             memory.copyFrom(range);
-            return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, osd.epoch)));
+            return now(
+                Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, osd.epoch, 0)));
           } else if (r.truncateEpoch() < osd.epoch) {
             return now(Result.failed(Errno.EAGAIN, "epoch " + osd.epoch));
           } else if (r.append().isPresent()) {
             long end = osd.append(r, r.append().get(), object, memory);
-            return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, end)));
+            return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, end, 0)));
           } else {
             range.copyFrom(memory);
             if (r.kind() == ObjectRequest.Kind.WRITE) {
               osd.tail.written(r.object(), r.offsetInObject(), r.lengthBytes());
             }
           }
-          return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation)));
+          return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, 0, 0)));
         });
   }
 

@@ -63,7 +63,7 @@ final class MigratedOpenFileTest {
         memory.fill((byte) 0);
       }
       return CompletableFuture.completedFuture(
-          Result.ok(new ObjectIoResult(r.lengthBytes(), lastIncarnation)));
+          Result.ok(new ObjectIoResult(r.lengthBytes(), lastIncarnation, 0, 0)));
     }
 
     private <T> CompletionStage<Result<T>> noAnswer() {
@@ -103,7 +103,8 @@ final class MigratedOpenFileTest {
       ReplicaCommand asked = command.apply(TestInbox.<Result<T>>create().getRef());
       if (asked instanceof ReplicaCommand.SyncOf s) {
         boolean knows = osd.equals(NEXT) && s.former().equals(former);
-        DataSyncReply last = knows ? new DataSyncReply(lastIncarnation, 1) : DataSyncReply.UNKNOWN;
+        DataSyncReply last =
+            knows ? new DataSyncReply(lastIncarnation, 1, false) : DataSyncReply.UNKNOWN;
         return CompletableFuture.completedFuture((Result<T>) Result.ok(last));
       }
       return super.askReplica(osd.equals(NEXT) ? former : osd, file, command);
@@ -114,7 +115,7 @@ final class MigratedOpenFileTest {
   private final Cluster cluster = new Cluster(sim);
   private final RetryExecutor retry = new RetryExecutor(sim, TIMEOUT);
   private final VolumeFileSystem fs =
-      new VolumeFileSystem(
+      VolumeFileSystemFixtures.create(
           new VolumeId(new UUID(0, 1)),
           cluster,
           new MetadataRpcClient(cluster, retry, MetadataDurability.ALWAYS),

@@ -39,7 +39,12 @@ final class SharedFileTest {
         @Override
         public ClusterView view() {
           return new ClusterView(
-              ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
+              ViewVersion.NONE,
+              List.of(),
+              List.of(),
+              Optional.empty(),
+              ProtocolVersions.NEWEST,
+              List.of());
         }
 
         @Override
@@ -73,7 +78,7 @@ final class SharedFileTest {
   }
 
   private VolumeFileSystem client() {
-    RetryExecutor retry = new RetryExecutor(sim, MRC_TIMEOUT, Duration.ofMinutes(10));
+    RetryExecutor retry = new RetryExecutor(sim, MRC_TIMEOUT, Duration.ofMinutes(10), false);
     VolumeFileSystem fs = cluster.client(retry, MetadataDurability.ALWAYS);
     fs.workWithinOtherClientsCalls(); // the fake MRC coordinates no snapshots
     return fs;

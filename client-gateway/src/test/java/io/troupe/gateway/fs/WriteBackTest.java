@@ -34,7 +34,7 @@ import io.troupe.gateway.data.WriteJournalRecovery;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.journal.JournalFile;
 import io.troupe.gateway.journal.VolatileJournalFile;
 import io.troupe.gateway.journal.WriteJournal;
@@ -70,7 +70,7 @@ final class WriteBackTest {
   private final SimTimer sim = new SimTimer(1);
   private final FakeSingleFileCluster cluster = new FakeSingleFileCluster(sim);
   private final RetryExecutor retry =
-      new RetryExecutor(sim, Duration.ofSeconds(30), Duration.ofMinutes(10));
+      new RetryExecutor(sim, Duration.ofSeconds(30), Duration.ofMinutes(10), false);
   private final List<Sent> sent = new ArrayList<>();
   private final Leases leases = new Leases();
   private final JournalFile journalFile = new RecoverableJournalFile();
@@ -78,7 +78,8 @@ final class WriteBackTest {
   private boolean hasSpace = true;
   private boolean syncsWrites;
 
-  private final StripedIo io = new StripedIo(new ThrottledObjectIo(this::transfer, retry));
+  private final StripedIo io =
+      new StripedIo(ThrottledObjectIoFixtures.create(this::transfer, retry));
   private final MetadataRpcClient mrc =
       new MetadataRpcClient(cluster, retry, MetadataDurability.INTERVAL);
   private final WriteMemoryBudget memory = new WriteMemoryBudget(8 << 20, retry.limit(), sim);
@@ -94,7 +95,7 @@ final class WriteBackTest {
               retry,
               sim,
               writeReplayer,
-              new QuotaVoucherClient(() -> false, mrc, sim),
+              new QuotaVoucherClient(() -> false, mrc, sim, Optional.empty()),
               new ReplayGracePeriod(sim),
               new PendingTruncateCheck(cluster, mrc, retry)),
           memory,
@@ -201,7 +202,10 @@ final class WriteBackTest {
             .thenApply(
                 r ->
                     r.map(
-                        t -> syncsWrites ? new ObjectIoResult(t.bytes(), t.incarnation(), 1) : t));
+                        t ->
+                            syncsWrites
+                                ? new ObjectIoResult(t.bytes(), t.incarnation(), 1, 0)
+                                : t));
   }
 
   private <T> T await(CompletionStage<T> stage) {

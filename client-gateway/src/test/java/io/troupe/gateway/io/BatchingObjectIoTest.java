@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 final class BatchingObjectIoTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 2));
   private static final OsdId OSD = new OsdId(new UUID(3, 4));
-  private static final ObjectIoResult ALONE = new ObjectIoResult(10, 99);
+  private static final ObjectIoResult ALONE = new ObjectIoResult(10, 99, 0, 0);
 
   private final List<ObjectRequest> frames = new ArrayList<>();
   private final List<CompletableFuture<Result<ObjectIoResult>>> results = new ArrayList<>();
@@ -53,7 +53,7 @@ final class BatchingObjectIoTest {
                 .toList());
     memory.copyFrom(reply);
     return CompletableFuture.completedFuture(
-        Result.ok(new ObjectIoResult((int) reply.byteSize(), 0)));
+        Result.ok(new ObjectIoResult((int) reply.byteSize(), 0, 0, 0)));
   }
 
   private static boolean isSynced(CompletableFuture<Result<ObjectIoResult>> write) {

@@ -23,6 +23,8 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.ObjectStreamSettings;
+import io.troupe.gateway.ClusterViewFixtures;
+import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.net.DatagramSocket;
@@ -119,7 +121,8 @@ final class ObjectStreamIoTest {
   void setIsAliveWhileItHasAQuorum(boolean secondIsOnline, boolean isAlive) throws Exception {
     List<NodeId> members = List.of(NODE, new NodeId(new UUID(0, 2)), new NodeId(new UUID(0, 3)));
     NodeRegistration second =
-        new NodeRegistration(members.get(1), List.of(Role.OSD), "h:2", Optional.empty(), 1, 1);
+        NodeRegistrationFixtures.create(
+            members.get(1), List.of(Role.OSD), "h:2", Optional.empty(), 1, 1);
     try (ObjectStreamServer server =
             ObjectStreamServer.start(
                 SETTINGS, "127.0.0.1", (request, payload, to) -> to.failed(Errno.EBUSY, "no"));
@@ -132,11 +135,12 @@ final class ObjectStreamIoTest {
                   ViewVersion.NONE,
                   List.of(
                       super.view().services().getFirst(),
-                      new RegisteredNode(second, secondIsOnline, 0)),
+                      new RegisteredNode(second, secondIsOnline, 0, 0, false, false)),
                   List.of(),
                   Optional.empty(),
                   ProtocolVersions.NEWEST,
-                  List.of(new ReplicaSet(SET.set(), PartitionRecord.first(members))));
+                  List.of(
+                      new ReplicaSet(SET.set(), PartitionRecord.first(members), false, List.of())));
             }
           };
       ObjectStreamIo io = new ObjectStreamIo(cluster, client);
@@ -158,13 +162,14 @@ final class ObjectStreamIoTest {
     private final NodeRegistration osd;
 
     OneMember(StreamEndpoint at) {
-      this.osd = new NodeRegistration(NODE, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1);
+      this.osd =
+          NodeRegistrationFixtures.create(NODE, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1);
     }
 
     @Override
     public ClusterView view() {
-      return new ClusterView(
-          ViewVersion.NONE, List.of(new RegisteredNode(osd, true, 0)), List.of());
+      return ClusterViewFixtures.create(
+          ViewVersion.NONE, List.of(new RegisteredNode(osd, true, 0, 0, false, false)), List.of());
     }
 
     @Override

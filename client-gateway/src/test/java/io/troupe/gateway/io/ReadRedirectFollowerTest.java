@@ -3,7 +3,6 @@ package io.troupe.gateway.io;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
@@ -24,6 +23,7 @@ import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
+import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import io.troupe.testkit.TestConditionPoller;
 import java.lang.foreign.MemorySegment;
@@ -110,7 +110,12 @@ final class ReadRedirectFollowerTest {
 
   private static RegisteredNode osd(NodeId node, StreamEndpoint at) {
     return new RegisteredNode(
-        new NodeRegistration(node, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1), true, 0);
+        NodeRegistrationFixtures.create(node, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1),
+        true,
+        0,
+        0,
+        false,
+        false);
   }
 
   @Test
@@ -131,7 +136,9 @@ final class ReadRedirectFollowerTest {
               List.of(),
               Optional.empty(),
               ProtocolVersions.NEWEST,
-              List.of(new ReplicaSet(3, PartitionRecord.first(List.of(MASTER, NEAR)))));
+              List.of(
+                  new ReplicaSet(
+                      3, PartitionRecord.first(List.of(MASTER, NEAR)), false, List.of())));
       StubClusterRpcClient cluster =
           new StubClusterRpcClient() {
             @Override

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Test;
 
 final class ThrottledObjectIoTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
-  private static final Result<ObjectIoResult> DONE = Result.ok(new ObjectIoResult(1, 1));
+  private static final Result<ObjectIoResult> DONE = Result.ok(new ObjectIoResult(1, 1, 0, 0));
 
   private final Queue<CompletableFuture<Result<ObjectIoResult>>> inFlight = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
   private boolean repliesImmediately;
   private long nanos;
   private final ThrottledObjectIo io =
-      new ThrottledObjectIo(
+      ThrottledObjectIoFixtures.create(
           (osd, request, memory, retry) -> {
             CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
             if (repliesImmediately) {

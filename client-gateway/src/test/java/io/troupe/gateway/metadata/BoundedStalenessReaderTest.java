@@ -21,6 +21,7 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.ClusterViewFixtures;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
@@ -98,14 +99,14 @@ final class BoundedStalenessReaderTest {
     private <T> CompletionStage<Result<T>> answer(boolean answers, long inodes) {
       return CompletableFuture.completedFuture(
           answers
-              ? (Result<T>) Result.ok(new VolumeUsage(inodes, 0))
+              ? (Result<T>) Result.ok(new VolumeUsage(inodes, 0, 0, List.of()))
               : Result.failed(Errno.EAGAIN, "not here"));
     }
 
     @Override
     public ClusterView view() {
       VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
-      return new ClusterView(
+      return ClusterViewFixtures.create(
           new ViewVersion(1, 1),
           List.of(),
           List.of(
@@ -148,7 +149,7 @@ final class BoundedStalenessReaderTest {
   void readsFromHomeMemberIfFreshEnough() {
     ages(Duration.ZERO, BOUND, Duration.ZERO);
 
-    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(1, 0)));
+    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(1, 0, 0, List.of())));
     assertThat(fakeMembers.asked).containsExactly("B");
   }
 
@@ -171,7 +172,7 @@ final class BoundedStalenessReaderTest {
     fakeMembers.master = false;
     fakeMembers.age.put(A, ANY);
 
-    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(0, 0)));
+    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(0, 0, 0, List.of())));
   }
 
   @Test
@@ -196,7 +197,7 @@ final class BoundedStalenessReaderTest {
     time.nanos += Duration.ofSeconds(30).toNanos();
     ages(Duration.ofSeconds(31), Duration.ofSeconds(32), Duration.ofSeconds(30));
 
-    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(2, 0)));
+    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(2, 0, 0, List.of())));
 
     ages(Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1));
     time.waits = true;

@@ -22,6 +22,7 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.ClusterViewFixtures;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
@@ -73,7 +74,7 @@ final class MetadataRpcClientTest {
     Supplier<CompletableFuture<Result<PartitionServerIncarnation>>> incarnation =
         () ->
             CompletableFuture.completedFuture(
-                Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7)));
+                Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7, 0)));
 
     ClusterView view = ClusterView.EMPTY;
 
@@ -140,7 +141,7 @@ final class MetadataRpcClientTest {
         () -> {
           Instant now = begun.plusNanos(time.nanos);
           return CompletableFuture.completedFuture(
-              Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7).toldAt(now)));
+              Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7, 0).toldAt(now)));
         };
     CompletableFuture<Result<Done>> first = new CompletableFuture<>();
     volumes.answers.add(first);
@@ -184,7 +185,7 @@ final class MetadataRpcClientTest {
         () -> {
           Instant now = begun.plusNanos(time.nanos - 77);
           return CompletableFuture.completedFuture(
-              Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7).toldAt(now)));
+              Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), 7, 0).toldAt(now)));
         };
     answers(Result.failed(Errno.EAGAIN, "away"));
 
@@ -203,7 +204,7 @@ final class MetadataRpcClientTest {
     volumes.incarnation =
         () ->
             CompletableFuture.completedFuture(
-                Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), ++begins[0])));
+                Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), ++begins[0], 0)));
     answers(Result.ok(Done.DONE));
     answers(Result.ok(Done.DONE));
     answers(Result.failed(Errno.EAGAIN, "restarted"));
@@ -294,7 +295,7 @@ final class MetadataRpcClientTest {
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).with(durability),
             List.of(PartitionRecord.first(List.of(new NodeId(new UUID(1, 1))))),
             VolumeRecord.State.ACTIVE);
-    volumes.view = new ClusterView(new ViewVersion(1, 1), List.of(), List.of(volume));
+    volumes.view = ClusterViewFixtures.create(new ViewVersion(1, 1), List.of(), List.of(volume));
   }
 
   @Test

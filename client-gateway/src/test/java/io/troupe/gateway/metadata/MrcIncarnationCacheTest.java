@@ -40,7 +40,7 @@ final class MrcIncarnationCacheTest {
   private final MrcIncarnationCache serving = new MrcIncarnationCache(new SimTimer(1));
 
   private static Result<PartitionServerIncarnation> incarnation(long number) {
-    return Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), number));
+    return Result.ok(new PartitionServerIncarnation(new MasterEpoch(1), number, 0));
   }
 
   @Test

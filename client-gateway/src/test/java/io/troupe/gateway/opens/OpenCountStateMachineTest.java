@@ -6,6 +6,7 @@ import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.SessionOpenCountFixtures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,9 +15,9 @@ import org.junit.jupiter.api.Test;
 
 final class OpenCountStateMachineTest {
   private static final PartitionServerIncarnation FIRST =
-      new PartitionServerIncarnation(new MasterEpoch(1), 7);
+      new PartitionServerIncarnation(new MasterEpoch(1), 7, 0);
   private static final PartitionServerIncarnation SECOND =
-      new PartitionServerIncarnation(new MasterEpoch(1), 8);
+      new PartitionServerIncarnation(new MasterEpoch(1), 8, 0);
 
   private final OpenCountStateMachine opens = new OpenCountStateMachine();
 
@@ -55,7 +56,7 @@ final class OpenCountStateMachineTest {
     assertThat(opens.beginPoll()).isTrue();
     assertThat(opens.beginPoll()).as("while an answer is awaited").isFalse();
     opens.onIncarnation(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
 
     opens.onClosed(opens.close(List.of(1L)).orElseThrow());
 
@@ -66,7 +67,7 @@ final class OpenCountStateMachineTest {
   void unchangedIncarnationNeedsNoReport() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     open(1);
 
     pollReturns(FIRST);
@@ -74,7 +75,7 @@ final class OpenCountStateMachineTest {
     assertNothingToReport();
     open(2);
     pollReturns(SECOND);
-    page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1));
+    page(SessionOpenCountFixtures.create(1, 2), SessionOpenCountFixtures.create(2, 1));
   }
 
   @Test
@@ -103,10 +104,10 @@ final class OpenCountStateMachineTest {
   void unacknowledgedPageIsRepeatedInALaterRound() {
     open(1);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(SessionOpenCountFixtures.create(1, 1));
     opens.onReportFailed(page);
 
-    OpenCountStateMachine.Page again = page(new SessionOpenCount(1, 1));
+    OpenCountStateMachine.Page again = page(SessionOpenCountFixtures.create(1, 1));
 
     assertThat(again.round()).isGreaterThan(page.round());
     opens.onReported(page); // late
@@ -121,7 +122,8 @@ final class OpenCountStateMachineTest {
     open(1);
     open(2);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1));
+    OpenCountStateMachine.Page page =
+        page(SessionOpenCountFixtures.create(1, 2), SessionOpenCountFixtures.create(2, 1));
 
     assertThat(opens.close(List.of(1L))).isEmpty();
     assertThat(opens.hasQueuedCloses()).isTrue();
@@ -129,7 +131,11 @@ final class OpenCountStateMachineTest {
     assertThat(opens.close(List.of(2L))).isEmpty();
 
     assertThat(
-            closing(opens.onReported(page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1)))))
+            closing(
+                opens.onReported(
+                    page(
+                        SessionOpenCountFixtures.create(1, 2),
+                        SessionOpenCountFixtures.create(2, 1)))))
         .containsExactly(1L, 2L);
     assertThat(opens.hasQueuedCloses()).isFalse();
   }
@@ -140,15 +146,16 @@ final class OpenCountStateMachineTest {
     open(1);
     open(2);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1)));
+    opens.onReported(
+        page(SessionOpenCountFixtures.create(1, 2), SessionOpenCountFixtures.create(2, 1)));
     OpenCountStateMachine.CloseBatch closes = opens.close(List.of(1L)).orElseThrow();
     pollReturns(SECOND);
-    opens.onReported(page(new SessionOpenCount(2, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(2, 1)));
     assertNothingToReport();
 
     opens.onClosed(closes);
 
-    page(new SessionOpenCount(1, 1));
+    page(SessionOpenCountFixtures.create(1, 1));
   }
 
   @Test
@@ -156,7 +163,7 @@ final class OpenCountStateMachineTest {
     OpenCountStateMachine.PendingOpen before = begin(1);
     pollReturns(FIRST);
     opens.opened(before, 1);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
 
     open(1);
     assertNothingToReport();
@@ -166,18 +173,18 @@ final class OpenCountStateMachineTest {
   void openConcurrentWithAReportIsReportedAgain() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     pollReturns(SECOND);
-    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(SessionOpenCountFixtures.create(1, 1));
     OpenCountStateMachine.PendingOpen known = begin(1);
     OpenCountStateMachine.PendingOpen created = opens.begin(OptionalLong.empty());
     opens.onReported(page);
     opens.opened(known, 1);
-    OpenCountStateMachine.Page second = page(new SessionOpenCount(1, 2));
+    OpenCountStateMachine.Page second = page(SessionOpenCountFixtures.create(1, 2));
     opens.onReported(second);
     opens.opened(created, 1);
 
-    opens.onReported(page(new SessionOpenCount(1, 3)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 3)));
 
     assertNothingToReport();
   }
@@ -186,26 +193,27 @@ final class OpenCountStateMachineTest {
   void staleIncarnationIsPolledAgain() {
     open(1);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(SessionOpenCountFixtures.create(1, 1));
     opens.onReportStale(page);
     assertNothingToReport();
 
     pollReturns(SECOND);
 
-    assertThat(page(new SessionOpenCount(1, 1)).incarnation()).isEqualTo(SECOND);
+    assertThat(page(SessionOpenCountFixtures.create(1, 1)).incarnation()).isEqualTo(SECOND);
   }
 
   @Test
   void ignoresAcknowledgementsOfAnOldIncarnation() {
     open(1);
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(SessionOpenCountFixtures.create(1, 1));
     pollReturns(SECOND);
 
     assertThat(opens.close(List.of(1L))).isEmpty();
     opens.onReported(page);
 
-    assertThat(closing(opens.onReported(page(new SessionOpenCount(1, 1))))).containsExactly(1L);
+    assertThat(closing(opens.onReported(page(SessionOpenCountFixtures.create(1, 1)))))
+        .containsExactly(1L);
   }
 
   @Test
@@ -213,7 +221,7 @@ final class OpenCountStateMachineTest {
     open(1);
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 2)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 2)));
     OpenCountStateMachine.CloseBatch one = opens.close(List.of(1L)).orElseThrow();
     OpenCountStateMachine.CloseBatch other = opens.close(List.of(1L)).orElseThrow();
     assertThat(opens.takeResends()).isEmpty();
@@ -233,7 +241,7 @@ final class OpenCountStateMachineTest {
   void staleCloseIsResentToTheNewIncarnation() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     OpenCountStateMachine.CloseBatch closes = opens.close(List.of(1L)).orElseThrow();
     opens.onCloseStale(closes);
     assertThat(opens.takeResends()).isEmpty();
@@ -249,7 +257,7 @@ final class OpenCountStateMachineTest {
   void strayCloseDoesNotCancelALaterOpen() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     OpenCountStateMachine.CloseBatch closes = opens.close(List.of(1L)).orElseThrow();
     opens.onCloseFailed(closes);
     pollReturns(SECOND);
@@ -259,7 +267,7 @@ final class OpenCountStateMachineTest {
     assertNothingToReport();
     opens.onClosed(closes);
 
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     open(1);
     assertNothingToReport();
   }
@@ -268,14 +276,14 @@ final class OpenCountStateMachineTest {
   void sessionResetReportsAllOpensToTheSameIncarnation() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     assertThat(opens.isReportComplete()).isTrue();
 
     opens.resetSession();
 
     assertThat(opens.isReportComplete()).isFalse();
     pollReturns(FIRST);
-    OpenCountStateMachine.Page page = page(new SessionOpenCount(1, 1));
+    OpenCountStateMachine.Page page = page(SessionOpenCountFixtures.create(1, 1));
     assertThat(opens.isReportComplete()).isFalse();
     opens.onReported(page);
     assertThat(opens.isReportComplete()).isTrue();
@@ -287,7 +295,8 @@ final class OpenCountStateMachineTest {
     open(1);
     open(2);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 2), new SessionOpenCount(2, 1)));
+    opens.onReported(
+        page(SessionOpenCountFixtures.create(1, 2), SessionOpenCountFixtures.create(2, 1)));
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(1);
     assertThat(opens.hasLockClaim(1)).isFalse();
     assertThat(opens.onLockClaimReply(1, true, claimContext)).isTrue();
@@ -298,11 +307,15 @@ final class OpenCountStateMachineTest {
     pollReturns(SECOND);
 
     assertThat(opens.hasLockClaim(1)).as("until this one says so").isFalse();
-    opens.onReported(page(new SessionOpenCount(1, 1, true), new SessionOpenCount(2, 1, false)));
+    opens.onReported(
+        page(
+            SessionOpenCountFixtures.create(1, 1, true),
+            SessionOpenCountFixtures.create(2, 1, false)));
     opens.onClosed(opens.close(List.of(1L)).orElseThrow());
     open(1);
     pollReturns(FIRST);
-    page(new SessionOpenCount(1, 1, false), new SessionOpenCount(2, 1, false));
+    page(
+        SessionOpenCountFixtures.create(1, 1, false), SessionOpenCountFixtures.create(2, 1, false));
   }
 
   /**
@@ -313,12 +326,12 @@ final class OpenCountStateMachineTest {
   void ungrantedLockClaimIsNotReported() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(1);
 
     pollReturns(SECOND);
 
-    opens.onReported(page(new SessionOpenCount(1, 1, false)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1, false)));
     assertThat(opens.onLockClaimReply(1, true, claimContext))
         .as("an answer of the one before")
         .isFalse();
@@ -332,13 +345,13 @@ final class OpenCountStateMachineTest {
   void lockClaimIsRepeatedAfterASessionReset() {
     open(1);
     pollReturns(FIRST);
-    opens.onReported(page(new SessionOpenCount(1, 1)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1)));
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(1);
 
     opens.resetSession();
     pollReturns(FIRST);
 
-    opens.onReported(page(new SessionOpenCount(1, 1, false)));
+    opens.onReported(page(SessionOpenCountFixtures.create(1, 1, false)));
     assertThat(opens.onLockClaimReply(1, true, claimContext)).isFalse();
     assertThat(opens.hasLockClaim(1)).isFalse();
   }

@@ -79,7 +79,8 @@ class SnapshotParticipantTest {
 
     @Override
     public ClusterView view() {
-      return new ClusterView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), protocol);
+      return new ClusterView(
+          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), protocol, List.of());
     }
   }
 

@@ -71,13 +71,26 @@ final class ClientSiteLocatorTest {
                                 Optional.empty(),
                                 1,
                                 1,
-                                Optional.of(Build.ofNodeStartedAt(nodesStarted))),
+                                Optional.of(Build.ofNodeStartedAt(nodesStarted)),
+                                "",
+                                Optional.empty(),
+                                Optional.empty(),
+                                0,
+                                0,
+                                Optional.empty(),
+                                0,
+                                0,
+                                Optional.empty()),
                             true,
-                            0))
+                            0,
+                            0,
+                            false,
+                            false))
                 .toList(),
             List.of(),
             Optional.empty(),
-            ProtocolVersions.RELEASE_0_3);
+            ProtocolVersions.RELEASE_0_3,
+            List.of());
     ClusterPolicies policies =
         ClusterPolicies.NONE.withNodes(
             sites.stream()

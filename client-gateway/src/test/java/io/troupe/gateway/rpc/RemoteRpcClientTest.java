@@ -3,10 +3,8 @@ package io.troupe.gateway.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -26,6 +24,8 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.ClusterViewFixtures;
+import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.relay.ClientReplyEnvelope;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.sharding.LatestClusterViewHolder;
@@ -158,15 +158,15 @@ final class RemoteRpcClientTest {
         nodes.stream()
             .map(
                 n ->
-                    new NodeRegistration(
+                    NodeRegistrationFixtures.create(
                         n.id, List.of(Role.MRC), "name" + n.number + ":1", Optional.empty(), 1, 1))
-            .map(record -> new RegisteredNode(record, true, 0))
+            .map(record -> new RegisteredNode(record, true, 0, 0, false, false))
             .toList();
-    view.update(new ClusterView(new ViewVersion(1, 1), services, List.of(volume)));
+    view.update(ClusterViewFixtures.create(new ViewVersion(1, 1), services, List.of(volume)));
   }
 
   private static Result<VolumeUsage> usageOf(FakeNode node) {
-    return Result.ok(new VolumeUsage(node.number, 0));
+    return Result.ok(new VolumeUsage(node.number, 0, 0, List.of()));
   }
 
   private static <T> T get(CompletionStage<T> stage) {
@@ -296,7 +296,7 @@ final class RemoteRpcClientTest {
 
   @Test
   void doesNotWaitForARemovedVolume() {
-    view.update(new ClusterView(new ViewVersion(1, 2), List.of(), List.of()));
+    view.update(ClusterViewFixtures.create(new ViewVersion(1, 2), List.of(), List.of()));
 
     assertFails(usage(), Errno.ESTALE, "the volume was removed");
   }

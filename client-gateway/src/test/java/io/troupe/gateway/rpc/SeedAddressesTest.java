@@ -9,6 +9,7 @@ import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
+import io.troupe.gateway.ClusterViewFixtures;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -33,9 +34,16 @@ final class SeedAddressesTest {
             Optional.empty(),
             Optional.empty(),
             0,
-            0),
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty()),
         true,
-        0);
+        0,
+        0,
+        false,
+        false);
   }
 
   @Test
@@ -60,7 +68,7 @@ final class SeedAddressesTest {
     for (int i = 0; i < 30; i++) {
       services.add(online("n" + i));
     }
-    ClusterView view = new ClusterView(new ViewVersion(1, 1), services, List.of());
+    ClusterView view = ClusterViewFixtures.create(new ViewVersion(1, 1), services, List.of());
     SeedAddresses seedAddresses = new SeedAddresses("a");
 
     Set<String> asked = new HashSet<>();

@@ -2,7 +2,6 @@ package io.troupe.gateway.snapshot;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
@@ -38,11 +37,12 @@ import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.SnapshotScanPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
@@ -79,7 +79,7 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
       new SnapshotRpcClient(
           VOLUME, this, new MetadataRpcClient(this, retry, MetadataDurability.ALWAYS), retry);
   final SnapshotDataReader data =
-      new SnapshotDataReader(rpc, new StripedIo(new ThrottledObjectIo(this, retry)));
+      new SnapshotDataReader(rpc, new StripedIo(ThrottledObjectIoFixtures.create(this, retry)));
   final VolumeSnapshots snapshots = new ClusterVolumeSnapshots(rpc, data, 1);
 
   int protocol = ProtocolVersions.RELEASE_0_3;
@@ -129,10 +129,13 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
             .map(
                 osd ->
                     new RegisteredNode(
-                        new NodeRegistration(
+                        NodeRegistrationFixtures.create(
                             osd.node(), List.of(Role.OSD), "osd:1", Optional.empty(), 1, 1),
                         refusals.get(osd) != Errno.ETIMEDOUT,
-                        0))
+                        0,
+                        0,
+                        false,
+                        false))
             .toList();
     RegisteredVolume volume =
         new RegisteredVolume(
@@ -141,7 +144,8 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
             new VolumePolicy(STRIPING, 0755, 0, 0),
             Collections.nCopies(2, PartitionRecord.first(List.of(OSDS.getFirst().node()))),
             VolumeRecord.State.ACTIVE);
-    return new ClusterView(ViewVersion.NONE, services, List.of(volume), Optional.empty(), protocol);
+    return new ClusterView(
+        ViewVersion.NONE, services, List.of(volume), Optional.empty(), protocol, List.of());
   }
 
   @SuppressWarnings("unchecked") // each command is answered with what it asks for
@@ -164,6 +168,7 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
               new SnapshotList(
                   existing.stream().map(FakeSnapshotCluster::info).toList(),
                   0,
+                  Optional.empty(),
                   Optional.empty(),
                   Optional.empty()));
       case VolumeCommand.Snapshots(SnapshotRequest.Create c) -> {
@@ -253,6 +258,6 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
       return AsyncResultCombinators.failed(refusal);
     }
     memory.fill((byte) request.object());
-    return AsyncResultCombinators.ok(new ObjectIoResult(request.lengthBytes(), 1));
+    return AsyncResultCombinators.ok(new ObjectIoResult(request.lengthBytes(), 1, 0, 0));
   }
 }

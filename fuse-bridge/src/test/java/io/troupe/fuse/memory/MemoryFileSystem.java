@@ -259,7 +259,9 @@ public final class MemoryFileSystem implements InodeFileSystem {
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics() {
-    return call(() -> new VolumeStatistics(CAPACITY_BYTES, CAPACITY_BYTES / 2, nodes.size()));
+    return call(
+        () ->
+            new VolumeStatistics(CAPACITY_BYTES, CAPACITY_BYTES / 2, nodes.size(), Long.MAX_VALUE));
   }
 
   @Override

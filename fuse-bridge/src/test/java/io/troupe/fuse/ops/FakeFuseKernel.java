@@ -37,7 +37,8 @@ final class FakeFuseKernel implements AutoCloseable {
 
   FakeFuseKernel(FuseRequestHandler handler) {
     thread =
-        new CallerRunsThread(new FuseRequestReader(new QueueChannel(), pool, handler), "reader");
+        new CallerRunsThread(
+            new FuseRequestReader(new QueueChannel(), pool, handler), "reader", true);
     thread.start();
   }
 

@@ -40,6 +40,7 @@ final class DistantLeaseTest {
               events.random.nextLong(),
               TIMING,
               new LeaseResourceLimits(10, 10, 100, 100),
+              LeaseSafetyRules.ALL,
               event -> {
                 if (event instanceof LeaseEvent.Lost l) {
                   lost.add(l);

@@ -59,6 +59,7 @@ final class LeaseStateMachineTest {
             n.uuid().getLeastSignificantBits(),
             TIMING,
             limits,
+            LeaseSafetyRules.ALL,
             e -> {
               if (e instanceof LeaseEvent.Unopened u) {
                 node(n).open(u.cell(), 0, MasterEpoch.NONE, clock(n));

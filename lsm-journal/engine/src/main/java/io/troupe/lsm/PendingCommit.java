@@ -10,11 +10,6 @@ record PendingCommit(
     CompletableFuture<Long> done,
     PreconditionReadSet preconditionReadSet) {
 
-  /** Creates a commit whose preconditions, if any, have not been read in advance. */
-  PendingCommit(WriteBatch batch, Durability durability, CompletableFuture<Long> done) {
-    this(batch, durability, done, PreconditionReadSet.NONE);
-  }
-
   /** Waits uninterruptibly for completion and returns the sequence number. */
   long await() {
     try {

@@ -188,7 +188,8 @@ public final class Store implements Reader, AutoCloseable {
     try {
       return new PendingCommit(batch, durability, new CompletableFuture<>(), engine.observe(batch));
     } catch (StoreException e) {
-      return new PendingCommit(batch, durability, CompletableFuture.failedFuture(e));
+      return new PendingCommit(
+          batch, durability, CompletableFuture.failedFuture(e), PreconditionReadSet.NONE);
     }
   }
 

@@ -132,7 +132,7 @@ class CommitDurabilityTest {
     var done = new CompletableFuture<Long>();
     var acknowledged = done.thenAccept(sequence -> unsynced.add(disk.hasUnsynced(LOG)));
     assertThat(acknowledged).isNotDone();
-    return new PendingCommit(batch, durability, done);
+    return new PendingCommit(batch, durability, done, PreconditionReadSet.NONE);
   }
 
   private WriteBatch batch(int records) {

@@ -39,7 +39,10 @@ final class SingleThreadedEngineDriver {
     }
     List<PendingCommit> group = new ArrayList<>();
     batches.forEach(
-        batch -> group.add(new PendingCommit(batch, durability, new CompletableFuture<>())));
+        batch ->
+            group.add(
+                new PendingCommit(
+                    batch, durability, new CompletableFuture<>(), PreconditionReadSet.NONE)));
     engine.write(group);
     return group.stream().map(PendingCommit::done).toList();
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.memtable.Memtable;
-import io.troupe.lsm.memtable.SlabPool;
+import io.troupe.lsm.memtable.SlabPoolFixtures;
 import io.troupe.lsm.version.LsmTreeVersion;
 import io.troupe.lsm.version.SstableMetadata;
 import io.troupe.lsm.version.VersionEdit;
@@ -154,7 +154,7 @@ class StoreReadViewTest {
   void lastReaderReportsObsoleteTable() {
     List<String> events = new ArrayList<>();
     byte[] key = {1};
-    var table = new SstableMetadata(7, 0, 100, 1, 0, 1, 9, key, key);
+    var table = new SstableMetadata(7, 0, 100, 1, 0, 0, 1, 9, key, key, false);
     var added =
         new VersionEdit(List.of(), List.of(new VersionEdit.Added(0, table)), List.of(), 0, 0, 8);
     LsmTreeVersion with = LsmTreeVersion.empty().apply(added);
@@ -222,6 +222,6 @@ class StoreReadViewTest {
   }
 
   private static Memtable memtable() {
-    return new Memtable(1, new SlabPool(1 << 10));
+    return new Memtable(1, SlabPoolFixtures.create(1 << 10));
   }
 }

@@ -95,7 +95,8 @@ public final class SimLsmStore implements ReplicationGroupBackingStore, AutoClos
 
   @Override
   public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
-    var commit = new PendingCommit(batch, durability, new CompletableFuture<>());
+    var commit =
+        new PendingCommit(batch, durability, new CompletableFuture<>(), PreconditionReadSet.NONE);
     if (busy) {
       commit.fail(StoreException.Kind.OVERLOADED, "the simulated queue is full");
     } else if (full && batch.grows()) {
@@ -109,7 +110,8 @@ public final class SimLsmStore implements ReplicationGroupBackingStore, AutoClos
 
   @Override
   public long commitAndWait(WriteBatch batch, Durability durability) {
-    var commit = new PendingCommit(batch, durability, new CompletableFuture<>());
+    var commit =
+        new PendingCommit(batch, durability, new CompletableFuture<>(), PreconditionReadSet.NONE);
     watcher.accept(batch);
     queue.add(commit);
     write(queue.size());

@@ -30,15 +30,6 @@ record InodeRecord(
     Optional<byte[]> target,
     int newFileReplicas,
     long gaplessBytes) {
-  /** Creates a record without a replica count for new files. */
-  InodeRecord(
-      Attributes attributes,
-      long parent,
-      OptionalLong pendingTruncate,
-      Optional<ReplicaLocationList> xlocs,
-      Optional<byte[]> target) {
-    this(attributes, parent, pendingTruncate, xlocs, target, 0, 0);
-  }
 
   InodeRecord with(Attributes a) {
     return new InodeRecord(

@@ -268,7 +268,7 @@ public final class NamespaceReader {
     return tables
         .head()
         .<Result<VolumeUsage>>map(
-            h -> Result.ok(new VolumeUsage(h.inodes(), h.usedBytes(), rootRedundancy)))
+            h -> Result.ok(new VolumeUsage(h.inodes(), h.usedBytes(), rootRedundancy, List.of())))
         .orElse(Result.failed(Errno.ENOENT, "the volume is not initialized"));
   }
 

@@ -47,7 +47,13 @@ public record PartitionLifecycle(PartitionMetadataWriter tables, FileTime now) {
             Optional.of(now));
     tables.put(
         new InodeRecord(
-            root, FileId.ROOT_INODE, OptionalLong.empty(), Optional.empty(), Optional.empty()));
+            root,
+            FileId.ROOT_INODE,
+            OptionalLong.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            0,
+            0));
     tables.put(new MetadataPartitionHeader(policy, FileId.ROOT_INODE + 1, 1, 0, false, false));
     return NamespaceReader.done();
   }

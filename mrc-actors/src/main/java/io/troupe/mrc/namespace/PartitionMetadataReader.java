@@ -393,9 +393,6 @@ public class PartitionMetadataReader {
       long inode,
       ReplicaLocationList xlocs,
       Optional<StoreSnapshotRequest.RetainedFile> retention) {
-    public DeletedFile(long inode, ReplicaLocationList xlocs) {
-      this(inode, xlocs, Optional.empty());
-    }
 
     /** Returns the request to each of the file's OSDs. */
     public ReplicaCommand command(ActorRef<Result<Done>> replyTo) {

@@ -346,7 +346,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
       inode(inode)
           .or(() -> retained(inode))
           .flatMap(InodeRecord::xlocs)
-          .ifPresent(x -> addGarbage(new DeletedFile(inode, x)));
+          .ifPresent(x -> addGarbage(new DeletedFile(inode, x, Optional.empty())));
     }
     overlay.delete(table, key);
   }

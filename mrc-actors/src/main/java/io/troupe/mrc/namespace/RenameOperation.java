@@ -119,7 +119,9 @@ public record RenameOperation(
             tables.recordsParents() ? directory.attributes().inode() : 0,
             OptionalLong.empty(),
             Optional.empty(),
-            Optional.empty()));
+            Optional.empty(),
+            0,
+            0));
     tables.put(head.serialTaken().plusUsage(1, 0));
     return inode;
   }

@@ -118,11 +118,12 @@ record TransactionPrepareRecord(
               in.getInt(),
               in.getInt(),
               in.getInt(),
-              kind == MAKE ? 0 : in.get());
-      case LINK -> new TransactionParticipantOperation.Link(in.getLong());
-      case UNLINK -> new TransactionParticipantOperation.Unlink(in.getLong());
+              kind == MAKE ? 0 : in.get(),
+              List.of());
+      case LINK -> new TransactionParticipantOperation.Link(in.getLong(), 0, Optional.empty());
+      case UNLINK -> new TransactionParticipantOperation.Unlink(in.getLong(), 0, List.of());
       case REMOVE_DIRECTORY -> new TransactionParticipantOperation.RemoveDirectory(in.getLong());
-      case MOVE -> new TransactionParticipantOperation.Move(in.getLong(), in.getLong());
+      case MOVE -> new TransactionParticipantOperation.Move(in.getLong(), in.getLong(), 0);
       default ->
           throw new IllegalStateException(
               "a transaction's prepare record has unknown operation " + kind);
@@ -142,9 +143,9 @@ record TransactionPrepareRecord(
       TransactionParticipantOperation share, long directory) {
     return switch (share) {
       case TransactionParticipantOperation.Link l ->
-          new TransactionParticipantOperation.Link(l.inode(), directory);
+          new TransactionParticipantOperation.Link(l.inode(), directory, Optional.empty());
       case TransactionParticipantOperation.Unlink u ->
-          new TransactionParticipantOperation.Unlink(u.inode(), directory);
+          new TransactionParticipantOperation.Unlink(u.inode(), directory, List.of());
       case TransactionParticipantOperation.Move m ->
           new TransactionParticipantOperation.Move(m.inode(), m.parent(), directory);
       default -> share;

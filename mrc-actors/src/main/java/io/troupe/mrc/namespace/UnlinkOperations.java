@@ -205,7 +205,7 @@ public final class UnlinkOperations {
   }
 
   void discardData(long inode, ReplicaLocationList xlocs) {
-    discard(new PartitionMetadataReader.DeletedFile(inode, xlocs));
+    discard(new PartitionMetadataReader.DeletedFile(inode, xlocs, Optional.empty()));
   }
 
   private void discard(PartitionMetadataReader.DeletedFile file) {

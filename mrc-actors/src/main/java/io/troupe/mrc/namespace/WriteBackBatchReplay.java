@@ -96,7 +96,7 @@ final class WriteBackBatchReplay {
     List<BufferedMetadataChange> changes = batch.changes();
     // The gate has to check the inodes that a repeated part names: they exist by now.
     if (skipped < 0 || skipped >= changes.size() || (isRestricted() && skipped > 0)) {
-      return Result.ok(new WriteBackBatchAck(before, List.of(), true));
+      return Result.ok(new WriteBackBatchAck(before, List.of(), true, 0, false));
     }
     int end = policyRefusal.isPresent() ? 1 : changes.size();
     int next = (int) skipped;
@@ -110,12 +110,12 @@ final class WriteBackBatchReplay {
     }
     pipeline.flush();
     if (next == skipped) {
-      return Result.ok(new WriteBackBatchAck(before, List.of(), true));
+      return Result.ok(new WriteBackBatchAck(before, List.of(), true, 0, false));
     }
     long upTo = batch.first() + next - 1;
     store(PROGRESS, upTo, ReplyCacheEntry.Value.DONE);
     if (conflict.isEmpty()) {
-      return Result.ok(new WriteBackBatchAck(upTo, List.of(), true));
+      return Result.ok(new WriteBackBatchAck(upTo, List.of(), true, 0, false));
     }
     boolean isSetAside = conflict.get().isSetAside();
     store(LAST_CONFLICT, upTo, new ReplyCacheEntry.Value(upTo, isSetAside));

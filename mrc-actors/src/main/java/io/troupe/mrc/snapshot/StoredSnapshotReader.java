@@ -11,6 +11,10 @@ public final class StoredSnapshotReader {
   public static SnapshotList list(SnapshotRecords records) {
     SnapshotCatalog catalog = SnapshotCatalog.decode(records.catalog());
     return new SnapshotList(
-        catalog.snapshots(), catalog.removing().size(), catalog.schedule(), Optional.empty());
+        catalog.snapshots(),
+        catalog.removing().size(),
+        catalog.schedule(),
+        Optional.empty(),
+        Optional.empty());
   }
 }

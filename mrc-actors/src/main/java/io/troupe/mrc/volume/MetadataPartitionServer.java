@@ -30,7 +30,6 @@ import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.mrc.read.CorruptRecordReporter;
 import io.troupe.mrc.read.MetadataReadDispatcher;
 import java.time.Clock;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -68,39 +67,6 @@ final class MetadataPartitionServer {
   private final Set<DelegationSafetyRule> rules;
   private final PartitionClientAdministration clients;
   private int clusterProtocol;
-
-  /**
-   * Creates a server whose requests wait for recovery.
-   *
-   * @param placement chooses the OSDs of a new file
-   * @param directories chooses the partition of a new directory
-   * @param disk persists the batches
-   */
-  MetadataPartitionServer(
-      PartitionId partition,
-      MrcSettings settings,
-      MetadataKeyValueReader records,
-      FilePlacement placement,
-      DirectoryPlacement directories,
-      PartitionLeadership leadership,
-      Clock clock,
-      PartitionServerIncarnation incarnation,
-      PartitionRuntimeServices context,
-      MetadataChangeBatcher.CommitSink disk) {
-    this(
-        partition,
-        settings,
-        records,
-        placement,
-        directories,
-        leadership,
-        clock,
-        incarnation,
-        context,
-        disk,
-        EnumSet.allOf(DelegationSafetyRule.class),
-        EnumSet.allOf(MultiClientLockArbiter.LockSafetyRule.class));
-  }
 
   MetadataPartitionServer(
       PartitionId partition,

@@ -37,62 +37,8 @@ public record MrcSettings(
   /** The duration of a delegation lease. */
   private static final Duration MIN_CLAIM_TIMEOUT = Duration.ofSeconds(3);
 
-  private static final Duration GRACE = Duration.ofSeconds(15);
-
   /** No space is reclaimed during the grace period. */
   private static final Duration MAX_GRACE = Duration.ofMinutes(10);
-
-  /** Creates settings with the default grace period and timeouts. */
-  public MrcSettings(
-      int maxBatch,
-      int maxPending,
-      int maxOpens,
-      int maxConcurrentReaps,
-      Duration reapInterval,
-      Duration leaseDuration,
-      Duration requestTimeout,
-      int maxActiveVolumes,
-      int maxActiveFiles,
-      MetadataDurability durability) {
-    this(
-        maxBatch,
-        maxPending,
-        maxOpens,
-        maxConcurrentReaps,
-        reapInterval,
-        leaseDuration,
-        requestTimeout,
-        maxActiveVolumes,
-        maxActiveFiles,
-        durability,
-        GRACE,
-        CLAIM_TIMEOUT,
-        ClientSessionTimeouts.DEFAULT);
-  }
-
-  /** Creates settings that sync each change before it is acknowledged. */
-  public MrcSettings(
-      int maxBatch,
-      int maxPending,
-      int maxOpens,
-      int maxConcurrentReaps,
-      Duration reapInterval,
-      Duration leaseDuration,
-      Duration requestTimeout,
-      int maxActiveVolumes,
-      int maxActiveFiles) {
-    this(
-        maxBatch,
-        maxPending,
-        maxOpens,
-        maxConcurrentReaps,
-        reapInterval,
-        leaseDuration,
-        requestTimeout,
-        maxActiveVolumes,
-        maxActiveFiles,
-        MetadataDurability.ALWAYS);
-  }
 
   /**
    * Reads {@code troupe.mrc}.

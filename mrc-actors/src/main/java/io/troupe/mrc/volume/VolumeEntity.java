@@ -8,6 +8,7 @@ import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.lease.LeaseCommand;
+import io.troupe.actors.lease.LeaseGroupMembership;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.session.PartitionServerIncarnation;
@@ -15,6 +16,7 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.ProposalException;
+import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
@@ -26,6 +28,7 @@ import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -160,9 +163,11 @@ public final class VolumeEntity {
             directories,
             leadership,
             clock,
-            new PartitionServerIncarnation(epoch, partitionContext.random()),
+            new PartitionServerIncarnation(epoch, partitionContext.random(), 0),
             partitionContext,
-            committerSupervisor);
+            committerSupervisor,
+            EnumSet.allOf(DelegationSafetyRule.class),
+            EnumSet.allOf(MultiClientLockArbiter.LockSafetyRule.class));
     this.changeBatcher = server.batches();
     this.partitionPurger =
         new PartitionPurger(server.namespace(), server::change, partitionContext, reaper);
@@ -238,7 +243,8 @@ public final class VolumeEntity {
     void request() {
       if (leadership.isSole()) {
         LeasedResourceId cell = LeasedResourceId.ofPartition(partition);
-        entities.tellHere(cell, new LeaseCommand.Acquire(cell, duration, replies));
+        entities.tellHere(
+            cell, new LeaseCommand.Acquire(cell, LeaseGroupMembership.ALONE, duration, replies));
       }
     }
 

@@ -99,7 +99,16 @@ final class FileMigrationDriverTest {
             Optional.empty(),
             1L << 50,
             freeBytes,
-            Optional.of(build));
+            Optional.of(build),
+            "",
+            Optional.empty(),
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty());
     return new RegisteredNode(record, true, 0, 0, drains, false);
   }
 
@@ -114,7 +123,8 @@ final class FileMigrationDriverTest {
                     osd(SMALL, small, false)),
                 List.of(),
                 Optional.empty(),
-                ProtocolVersions.NEWEST),
+                ProtocolVersions.NEWEST,
+                List.of()),
             ClusterPolicies.NONE);
   }
 

@@ -116,11 +116,17 @@ class NamespaceCodecTest {
                 new TransactionParticipantOperation.Entry(
                     r.nextLong(), Name.of(name), r.nextLong(), r.nextLong(), -1),
                 new TransactionParticipantOperation.Make(
-                    0xffff, r.nextLong(), r.nextInt(), r.nextInt(), r.nextInt(), r.nextInt(8)),
-                new TransactionParticipantOperation.Link(r.nextLong()),
-                new TransactionParticipantOperation.Unlink(r.nextLong()),
+                    0xffff,
+                    r.nextLong(),
+                    r.nextInt(),
+                    r.nextInt(),
+                    r.nextInt(),
+                    r.nextInt(8),
+                    List.of()),
+                new TransactionParticipantOperation.Link(r.nextLong(), 0, Optional.empty()),
+                new TransactionParticipantOperation.Unlink(r.nextLong(), 0, List.of()),
                 new TransactionParticipantOperation.RemoveDirectory(r.nextLong()),
-                new TransactionParticipantOperation.Move(r.nextLong(), r.nextLong())));
+                new TransactionParticipantOperation.Move(r.nextLong(), r.nextLong(), 0)));
     TransactionCommitRecord decision =
         new TransactionCommitRecord(
             List.of(

@@ -336,10 +336,14 @@ class NamespaceModelTest {
       assertThat(namespace.garbage(0, 1000))
           .containsExactlyElementsOf(
               model.garbage.entrySet().stream()
-                  .map(e -> new PartitionMetadataReader.DeletedFile(e.getKey(), e.getValue()))
+                  .map(
+                      e ->
+                          new PartitionMetadataReader.DeletedFile(
+                              e.getKey(), e.getValue(), Optional.empty()))
                   .toList());
       assertThat(namespace.usage())
-          .isEqualTo(Result.ok(new VolumeUsage(model.nodes.size(), model.usedBytes())));
+          .isEqualTo(
+              Result.ok(new VolumeUsage(model.nodes.size(), model.usedBytes(), 0, List.of())));
     }
 
     private void assertSameEntries(NamespaceReader namespace, long inode, ModelFileSystem.Node n) {

@@ -158,7 +158,9 @@ class PartitionRangesTest {
             FileId.ROOT_INODE,
             OptionalLong.empty(),
             Optional.empty(),
-            Optional.empty()));
+            Optional.empty(),
+            0,
+            0));
     tree.put(new MetadataPartitionHeader(POLICY, 2, 1, 0, false, false));
   }
 

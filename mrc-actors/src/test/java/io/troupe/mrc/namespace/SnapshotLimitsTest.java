@@ -27,6 +27,7 @@ import io.troupe.mrc.volume.SimActorRefs;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -104,7 +105,9 @@ class SnapshotLimitsTest {
     List<BufferedMetadataChange> changes =
         IntStream.range(0, inodes.size())
             .<BufferedMetadataChange>mapToObj(
-                i -> new BufferedMetadataChange.Unlink(NOW, ROOT, name(i), inodes.get(i)))
+                i ->
+                    new BufferedMetadataChange.Unlink(
+                        NOW, ROOT, name(i), inodes.get(i), OptionalInt.empty()))
             .toList();
     for (int done = 0; done < changes.size(); ) {
       var rest =
@@ -114,7 +117,8 @@ class SnapshotLimitsTest {
               changes.subList(done, changes.size()),
               List.of(),
               SimActorRefs.to(event -> {}),
-              SimActorRefs.to(reply -> {}));
+              SimActorRefs.to(reply -> {}),
+              Optional.empty());
       WriteBackBatchAck ack =
           commit(n -> n.replayBacklog(rest, new StubBacklogOwner(false), Optional.of("client")));
       assertThat(ack.conflicts()).isEmpty();

@@ -531,7 +531,10 @@ final class SnapshotNamespaceSim {
     assertThat(tested.namespace.garbage(0, Integer.MAX_VALUE))
         .isEqualTo(
             locations.entrySet().stream()
-                .map(e -> new PartitionMetadataReader.DeletedFile(e.getKey(), e.getValue()))
+                .map(
+                    e ->
+                        new PartitionMetadataReader.DeletedFile(
+                            e.getKey(), e.getValue(), Optional.empty()))
                 .toList());
     for (MetadataTableId table :
         EnumSet.complementOf(EnumSet.of(MetadataTableId.HEAD, MetadataTableId.GARBAGE))) {

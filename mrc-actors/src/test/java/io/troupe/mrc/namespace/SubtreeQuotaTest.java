@@ -117,9 +117,9 @@ final class SubtreeQuotaTest {
     long far = 1L << PartitionId.INODE_BITS | 5;
     List<TransactionParticipantOperation> shares =
         List.of(
-            new TransactionParticipantOperation.Link(file, far),
+            new TransactionParticipantOperation.Link(file, far, Optional.empty()),
             new TransactionParticipantOperation.Move(file, far + 1, far),
-            new TransactionParticipantOperation.Unlink(file, ROOT));
+            new TransactionParticipantOperation.Unlink(file, ROOT, List.of()));
 
     for (TransactionParticipantOperation share : shares) {
       TransactionId id = new TransactionId(1, 1, shares.indexOf(share));

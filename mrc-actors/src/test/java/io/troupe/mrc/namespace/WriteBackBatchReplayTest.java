@@ -111,7 +111,8 @@ final class WriteBackBatchReplayTest {
             List.of(changes),
             List.of(),
             kit.system().ignoreRef(),
-            kit.system().ignoreRef());
+            kit.system().ignoreRef(),
+            Optional.empty());
     return at(130, n -> n.replayBacklog(command, owner, Optional.empty()));
   }
 
@@ -153,11 +154,12 @@ final class WriteBackBatchReplayTest {
   }
 
   private static BufferedMetadataChange unlink(Name name, long inode) {
-    return new BufferedMetadataChange.Unlink(ACKNOWLEDGED, ROOT, name, inode);
+    return new BufferedMetadataChange.Unlink(ACKNOWLEDGED, ROOT, name, inode, OptionalInt.empty());
   }
 
   private static BufferedMetadataChange rename(Name from, long inode, Name to, long replaced) {
-    return new BufferedMetadataChange.Rename(ACKNOWLEDGED, ROOT, from, inode, ROOT, to, replaced);
+    return new BufferedMetadataChange.Rename(
+        ACKNOWLEDGED, ROOT, from, inode, ROOT, to, replaced, OptionalInt.empty());
   }
 
   /** Returns the paths of all files but directories. */
@@ -184,10 +186,11 @@ final class WriteBackBatchReplayTest {
   @Test
   void appliesEachChangeOnceWithItsOwnTimestamp() {
     BufferedMetadataChange rename =
-        new BufferedMetadataChange.Rename(ACKNOWLEDGED, ROOT, A, reserved, ROOT, B, 0);
+        new BufferedMetadataChange.Rename(
+            ACKNOWLEDGED, ROOT, A, reserved, ROOT, B, 0, OptionalInt.empty());
     flush(1, make(ROOT, A));
     assertThat(flush(1, make(ROOT, A), rename))
-        .isEqualTo(new WriteBackBatchAck(2, List.of(), true));
+        .isEqualTo(new WriteBackBatchAck(2, List.of(), true, 0, false));
     assertThat(namespace.lookup(ROOT, B).orThrow().ctime()).isEqualTo(ACKNOWLEDGED);
     at(140, n -> n.unlinks().unlink(ROOT, B));
 
@@ -426,7 +429,9 @@ final class WriteBackBatchReplayTest {
     long file = create(100, A);
     long others = create(120, B);
 
-    replay(new BufferedMetadataChange.Link(ACKNOWLEDGED, ROOT, B, file), unlink(A, file));
+    replay(
+        new BufferedMetadataChange.Link(ACKNOWLEDGED, ROOT, B, file, OptionalInt.empty()),
+        unlink(A, file));
 
     assertThat(names()).isEqualTo(Map.of("b", others, setAside(file, B), file));
   }
@@ -468,7 +473,10 @@ final class WriteBackBatchReplayTest {
     var request = new VolumeCommand.SetAttributes(direct, utimens, kit.system().ignoreRef());
 
     at(110, n -> n.apply(request, Optional.empty()).map(_ -> direct));
-    flush(1, new BufferedMetadataChange.SetAttributes(ACKNOWLEDGED, buffered, utimens));
+    flush(
+        1,
+        new BufferedMetadataChange.SetAttributes(
+            ACKNOWLEDGED, buffered, utimens, OptionalInt.empty(), Optional.empty()));
 
     for (long inode : List.of(direct, buffered)) {
       assertThat(secondOfMtimeAfterWrite(inode, 109)).isEqualTo(5);

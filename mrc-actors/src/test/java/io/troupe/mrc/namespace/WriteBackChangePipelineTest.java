@@ -93,7 +93,7 @@ final class WriteBackChangePipelineTest {
   }
 
   private static Optional<WriteBackAuthorizationContext> reaching(Long... inodes) {
-    return Optional.of(new WriteBackAuthorizationContext(GRANT, List.of(inodes)));
+    return Optional.of(new WriteBackAuthorizationContext(GRANT, List.of(inodes), ""));
   }
 
   /** Resends the rest after each conflict, and returns the conflicts. */
@@ -195,7 +195,11 @@ final class WriteBackChangePipelineTest {
         1,
         Optional.empty(),
         new BufferedMetadataChange.SetAttributes(
-            new FileTime(5, 0), shared, AttributeChange.NONE.withMode(0700)));
+            new FileTime(5, 0),
+            shared,
+            AttributeChange.NONE.withMode(0700),
+            OptionalInt.empty(),
+            Optional.empty()));
 
     assertThat(log())
         .extracting(AuditEntry::at, AuditEntry::detail)
@@ -220,7 +224,11 @@ final class WriteBackChangePipelineTest {
             make(shared, A, first + 1, FILE),
             unlink(shared, A, first + 1, 1002),
             new BufferedMetadataChange.SetAttributes(
-                volume.now(), first + 1, AttributeChange.NONE.withUid(1002), OptionalInt.of(1001)));
+                volume.now(),
+                first + 1,
+                AttributeChange.NONE.withUid(1002),
+                OptionalInt.of(1001),
+                Optional.empty()));
 
     assertThat(conflicts).hasSize(2);
     assertThat(log())
@@ -309,7 +317,8 @@ final class WriteBackChangePipelineTest {
             make(shared, A, first, 0644),
             make(shared, Name.NONE, first + 1, FILE),
             make(shared, A, first + 2, FileType.SYMLINK.bits()),
-            new BufferedMetadataChange.Link(new FileTime(Long.MAX_VALUE, -1), shared, A, shared));
+            new BufferedMetadataChange.Link(
+                new FileTime(Long.MAX_VALUE, -1), shared, A, shared, OptionalInt.empty()));
 
     assertThat(conflicts).hasSize(4);
     assertThat(exists(shared, A)).isFalse();
@@ -530,7 +539,7 @@ final class WriteBackChangePipelineTest {
 
     flush(
         1,
-        Optional.of(new WriteBackAuthorizationContext(grant, List.of())),
+        Optional.of(new WriteBackAuthorizationContext(grant, List.of(), "")),
         make(ROOT, A, inode, FILE));
 
     assertThat(setAside(shared, inode, A).trees()).containsExactly(shared);

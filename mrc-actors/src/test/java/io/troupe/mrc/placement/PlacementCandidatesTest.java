@@ -46,17 +46,20 @@ final class PlacementCandidatesTest {
         0,
         0,
         Optional.empty(),
-        10 * n);
+        10 * n,
+        0,
+        Optional.empty());
   }
 
   private static ReplicaSet set(int number, int one, int other) {
-    return new ReplicaSet(number, PartitionRecord.first(List.of(node(one), node(other))));
+    return new ReplicaSet(
+        number, PartitionRecord.first(List.of(node(one), node(other))), false, List.of());
   }
 
   private static ClusterView view(ReplicaSet... sets) {
     return new ClusterView(
         new ViewVersion(1, 1),
-        Stream.of(1, 2, 3).map(n -> new RegisteredNode(osd(n), true, 0)).toList(),
+        Stream.of(1, 2, 3).map(n -> new RegisteredNode(osd(n), true, 0, 0, false, false)).toList(),
         List.of(),
         Optional.empty(),
         ProtocolVersions.NEWEST,

@@ -3,7 +3,6 @@ package io.troupe.mrc.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -19,7 +18,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.mrc.ClusterViewFixtures;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.NodeRegistrationFixtures;
 import io.troupe.mrc.volume.BlockingVolumeClient;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
@@ -47,11 +48,16 @@ final class CrossPartitionStaleReaderTest {
 
   private static RegisteredNode service(NodeId node, boolean online) {
     return new RegisteredNode(
-        new NodeRegistration(node, List.of(Role.MRC), "h:1", Optional.empty(), 1, 1), online, 0);
+        NodeRegistrationFixtures.create(node, List.of(Role.MRC), "h:1", Optional.empty(), 1, 1),
+        online,
+        0,
+        0,
+        false,
+        false);
   }
 
   private static ClusterView view() {
-    return new ClusterView(
+    return ClusterViewFixtures.create(
         new ViewVersion(1, 1),
         List.of(service(OFFLINE, false), service(ONLINE, true)),
         List.of(

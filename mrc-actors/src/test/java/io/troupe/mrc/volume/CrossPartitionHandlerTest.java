@@ -60,7 +60,7 @@ final class CrossPartitionHandlerTest {
   private static final DirectoryPlacement BY_LETTER =
       (depth, parent, name) -> name.bytes()[0] == 'b' ? 1 : 0;
   private static final MrcSettings SETTINGS =
-      new MrcSettings(
+      MrcSettingsFixtures.create(
           256,
           100,
           100,

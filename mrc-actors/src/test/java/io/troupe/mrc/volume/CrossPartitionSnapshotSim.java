@@ -191,7 +191,8 @@ final class CrossPartitionSnapshotSim {
     }
     sim.events.runFor(Duration.ofSeconds(5));
     assertThat(list())
-        .isEqualTo(new SnapshotList(List.of(), 0, Optional.empty(), Optional.empty()));
+        .isEqualTo(
+            new SnapshotList(List.of(), 0, Optional.empty(), Optional.empty(), Optional.empty()));
     for (MetadataTableId table :
         List.of(MetadataTableId.VERSION, MetadataTableId.CHANGED, MetadataTableId.RETAINED)) {
       sim.partitions.forEach(p -> assertThat(p.records.table(table)).as(table.name()).isEmpty());

@@ -21,6 +21,7 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -132,7 +133,8 @@ final class ExactlyOnceRetryTest {
     this.<AttributesAndLayout>assertExpired(
         until - 1, r -> once(0, 5, new VolumeCommand.OpenFile(a, session.ref(), r)));
     this.<AttributesAndLayout>assertExpired(
-        until - 1, r -> once(0, 6, new VolumeCommand.BeginTruncate(a, 7, Optional.empty(), 0, r)));
+        until - 1,
+        r -> once(0, 6, VolumeCommandFixtures.beginTruncate(a, 7, Optional.empty(), 0, r)));
 
     assertThat(volume.attributes(a).orThrow().sizeBytes()).isZero();
     assertFailed(Errno.ENOENT, volume.lookup("c"));
@@ -289,12 +291,12 @@ final class ExactlyOnceRetryTest {
   void retriedTruncateIsAppliedOnce() {
     long file = volume.file("f");
     Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> truncate =
-        r -> once(0, 1, new VolumeCommand.BeginTruncate(file, 0, Optional.empty(), 0, r));
+        r -> once(0, 1, VolumeCommandFixtures.beginTruncate(file, 0, Optional.empty(), 0, r));
     volume.askOk(truncate);
     volume.<Attributes>askOk(r -> new VolumeCommand.EndTruncate(file, 1, r));
     volume.<Attributes>askOk(
         r ->
-            new VolumeCommand.ReportSize(
+            VolumeCommandFixtures.reportSize(
                 file, 1, 10, new FileTime(NOW.getEpochSecond(), 0), false, r));
 
     AttributesAndLayout described = volume.askOk(asRetry(truncate));
@@ -307,7 +309,7 @@ final class ExactlyOnceRetryTest {
   void repeatOnlyTruncateReturnsEarlierOutcome() {
     long file = volume.file("f");
     Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> truncate =
-        r -> once(0, 1, new VolumeCommand.BeginTruncate(file, 7, Optional.empty(), 0, r));
+        r -> once(0, 1, VolumeCommandFixtures.beginTruncate(file, 7, Optional.empty(), 0, r));
     Function<ActorRef<Result<AttributesAndLayout>>, VolumeCommand> repeat =
         asRetry(
             r ->

@@ -34,7 +34,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /** Wraps the {@link MetadataChangeBatcher} of a partition without open files, for tests. */
 final class MetadataChangeBatcherFixture {
   private static final MrcSettings SETTINGS =
-      new MrcSettings(
+      MrcSettingsFixtures.create(
           256,
           10_000,
           100,

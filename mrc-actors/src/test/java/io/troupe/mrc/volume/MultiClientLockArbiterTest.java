@@ -82,7 +82,12 @@ final class MultiClientLockArbiterTest {
     void claims(long inode, boolean shares) {
       claims.claim(
           new VolumeCommand.ClaimLocks(
-              inode, session.getRef(), TestInbox.<Result<Done>>create().getRef(), shares, ++number),
+              inode,
+              session.getRef(),
+              TestInbox.<Result<Done>>create().getRef(),
+              shares,
+              ++number,
+              0),
           answer -> assertThat(answer).isEqualTo(Result.ok(Done.DONE)));
     }
 
@@ -91,12 +96,13 @@ final class MultiClientLockArbiterTest {
       claims.handleReport(
           new VolumeCommand.TellLocks(
               inode,
-              new PartitionServerIncarnation(MasterEpoch.NONE, 1),
+              new PartitionServerIncarnation(MasterEpoch.NONE, 1, 0),
               session.getRef(),
               ++number,
               held,
               List.of(requests),
-              answer.getRef()));
+              answer.getRef(),
+              0));
       return answer.receiveMessage().orThrow();
     }
 

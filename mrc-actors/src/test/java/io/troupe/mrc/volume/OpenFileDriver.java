@@ -80,7 +80,8 @@ final class OpenFileDriver {
 
   void reopen(long round, TestProbe<SessionEvent> session, SessionOpenCount... files) {
     PartitionServerIncarnation now = volume.askOk(VolumeCommand.GetIncarnation::new);
-    volume.<Done>askOk(r -> new VolumeCommand.Reopen(now, round, session.ref(), List.of(files), r));
+    volume.<Done>askOk(
+        r -> new VolumeCommand.Reopen(now, round, session.ref(), List.of(files), r, 0));
   }
 
   /** Reports all locks that a client holds and wants on a file. */
@@ -94,10 +95,10 @@ final class OpenFileDriver {
     return volume.askOk(
         r ->
             new VolumeCommand.TellLocks(
-                inode, now, session.ref(), number, held, List.of(requests), r));
+                inode, now, session.ref(), number, held, List.of(requests), r, 0));
   }
 
   Result<Done> claimLocks(long inode, TestProbe<SessionEvent> session) {
-    return volume.ask(r -> new VolumeCommand.ClaimLocks(inode, session.ref(), r, true, 0));
+    return volume.ask(r -> new VolumeCommand.ClaimLocks(inode, session.ref(), r, true, 0, 0));
   }
 }

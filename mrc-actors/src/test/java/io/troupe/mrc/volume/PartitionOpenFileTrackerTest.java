@@ -29,6 +29,7 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -299,14 +300,14 @@ final class PartitionOpenFileTrackerTest {
     TestProbe<Result<AttributesAndLayout>> begun = node.probe();
     TestProbe<Result<AttributesAndLayout>> opened = node.probe();
 
-    volume.tell(new VolumeCommand.BeginTruncate(a, 5, Optional.empty(), 0, begun.ref()));
+    volume.tell(VolumeCommandFixtures.beginTruncate(a, 5, Optional.empty(), 0, begun.ref()));
     volume.tell(new VolumeCommand.OpenFile(a, session.ref(), opened.ref()));
 
     Optional<PendingTruncate> cut = Optional.of(new PendingTruncate(1, 0));
     assertThat(begun.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
     assertThat(opened.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
 
-    volume.tell(new VolumeCommand.BeginTruncate(a, 9, Optional.empty(), 0, begun.ref()));
+    volume.tell(VolumeCommandFixtures.beginTruncate(a, 9, Optional.empty(), 0, begun.ref()));
     assertThat(begun.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().attributes().sizeBytes())
         .isEqualTo(9);
   }
@@ -317,7 +318,7 @@ final class PartitionOpenFileTrackerTest {
     beginTruncate(a);
 
     volume.<Attributes>assertRefused(
-        Errno.EAGAIN, r -> new VolumeCommand.ReportSize(a, 0, 900, FileTime.EPOCH, false, r));
+        Errno.EAGAIN, r -> VolumeCommandFixtures.reportSize(a, 0, 900, FileTime.EPOCH, false, r));
 
     volume.probes().expectFileCommand(FileCommand.FinishCut.class);
   }
@@ -325,7 +326,7 @@ final class PartitionOpenFileTrackerTest {
   private void beginTruncate(long inode) {
     TestProbe<SessionEvent> session = node.probe();
     volume.<AttributesAndLayout>askOk(
-        r -> new VolumeCommand.BeginTruncate(inode, 5, Optional.of(session.ref()), 0, r));
+        r -> VolumeCommandFixtures.beginTruncate(inode, 5, Optional.of(session.ref()), 0, r));
   }
 
   @Test

@@ -26,6 +26,7 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
 import java.nio.ByteBuffer;
@@ -160,7 +161,7 @@ final class QuotaSim {
 
   private Result<AttributesAndLayout> truncate(long file, long size) {
     return cluster.askAndWait(
-        file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r));
+        file, r -> VolumeCommandFixtures.beginTruncate(file, size, Optional.empty(), 0, r));
   }
 
   private static void assertOverQuota(Result<?> result) {
@@ -237,7 +238,7 @@ final class QuotaSim {
         long size = random.nextInt(200);
         cluster.<AttributesAndLayout>ask(
             file,
-            r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r),
+            r -> VolumeCommandFixtures.beginTruncate(file, size, Optional.empty(), 0, r),
             result -> next());
       } else if (dice == 6) {
         long end = random.nextInt(300);
@@ -312,7 +313,13 @@ final class QuotaSim {
           directory,
           r ->
               new VolumeCommand.HandOver(
-                  holder, 1, changes, List.of(), SimActorRefs.session("mount"), r),
+                  holder,
+                  1,
+                  changes,
+                  List.of(),
+                  SimActorRefs.session("mount"),
+                  r,
+                  Optional.empty()),
           taken -> {
             if (taken instanceof Result.Ok<WriteBackBatchAck>) {
               then.run();
@@ -333,7 +340,7 @@ final class QuotaSim {
       long spare = random.nextInt(300);
       cluster.<WriteQuotaVoucher>ask(
           file,
-          r -> new VolumeCommand.Vouch(asking, end, spare, r),
+          r -> new VolumeCommand.Vouch(asking, end, spare, r, false),
           given -> {
             if (given instanceof Result.Ok<WriteQuotaVoucher>(WriteQuotaVoucher voucher)) {
               report(voucher, end + random.nextLong(voucher.reachBytes() - end + 1), incarnation);
@@ -357,7 +364,7 @@ final class QuotaSim {
           r ->
               new VolumeCommand.Once(
                   attempt,
-                  new VolumeCommand.ReportSize(
+                  VolumeCommandFixtures.reportSize(
                       file, voucher.truncateEpoch(), size, FileTime.EPOCH, false, r)),
           reported -> {
             if (reported instanceof Result.Ok<Attributes>) {

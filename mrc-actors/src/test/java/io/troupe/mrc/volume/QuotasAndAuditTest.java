@@ -21,6 +21,7 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.mrc.VolumeCommandFixtures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -110,11 +111,11 @@ final class QuotasAndAuditTest {
     }
     cluster
         .<AttributesAndLayout>askAndWait(
-            deleted, r -> new VolumeCommand.BeginTruncate(deleted, 10, Optional.empty(), 0, r))
+            deleted, r -> VolumeCommandFixtures.beginTruncate(deleted, 10, Optional.empty(), 0, r))
         .orThrow();
     VolumeCommand.Writer writer = new VolumeCommand.Writer(written, 1, 1);
     Supplier<Result<WriteQuotaVoucher>> write =
-        () -> cluster.askAndWait(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r));
+        () -> cluster.askAndWait(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r, false));
 
     cluster.unlink(directory, F);
 

@@ -50,7 +50,13 @@ final class RemoteLostAndFoundTest {
               directory,
               r ->
                   new VolumeCommand.HandOver(
-                      7, number, List.of(make), List.of(), SimActorRefs.session("mount"), r))
+                      7,
+                      number,
+                      List.of(make),
+                      List.of(),
+                      SimActorRefs.session("mount"),
+                      r,
+                      Optional.empty()))
           .orThrow();
       volume.runFor(1_000);
     }

@@ -21,9 +21,9 @@ import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
-import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.SessionOpenCountFixtures;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.testkit.TestConditionPoller;
@@ -81,7 +81,7 @@ final class ReopenAfterRestartTest {
         .isNotEqualTo(first);
     volume.<Done>assertRefused(
         Errno.ESTALE,
-        r -> new VolumeCommand.Reopen(first, 1, node.<SessionEvent>probe().ref(), List.of(), r));
+        r -> new VolumeCommand.Reopen(first, 1, node.<SessionEvent>probe().ref(), List.of(), r, 0));
   }
 
   @Test
@@ -95,7 +95,7 @@ final class ReopenAfterRestartTest {
     clients.unlink("b");
     assertThat(volume.attributes(a).orThrow().nlink()).isZero();
     assertThat(volume.attributes(b).orThrow().nlink()).isZero();
-    clients.reopen(1, session, new SessionOpenCount(a, 1));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, 1));
     volume.probes().file.expectNoMessage(Duration.ZERO);
     volume.probes().replicas.expectNoMessage(Duration.ZERO);
 
@@ -205,10 +205,10 @@ final class ReopenAfterRestartTest {
     long a = clients.createAndOpen("a", session);
     volume.restart();
 
-    clients.reopen(1, session, new SessionOpenCount(a, 2));
-    clients.reopen(2, session, new SessionOpenCount(a, 2));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, 2));
+    clients.reopen(2, session, SessionOpenCountFixtures.create(a, 2));
     clients.open(a, session);
-    clients.reopen(3, session, new SessionOpenCount(a, 3));
+    clients.reopen(3, session, SessionOpenCountFixtures.create(a, 3));
     volume.endGracePeriod();
     clients.unlink("a");
 
@@ -283,11 +283,12 @@ final class ReopenAfterRestartTest {
     clients.close(b, one);
     awaitLockMarkerRemoval(b);
     volume.restart();
-    clients.reopen(1, other, new SessionOpenCount(a, 1), new SessionOpenCount(b, 1));
+    clients.reopen(
+        1, other, SessionOpenCountFixtures.create(a, 1), SessionOpenCountFixtures.create(b, 1));
     assertFailed(Errno.EAGAIN, clients.claimLocks(a, other));
     clients.claimLocks(b, other).orThrow(); // b was not locked
 
-    clients.reopen(1, one, new SessionOpenCount(a, 1, true));
+    clients.reopen(1, one, SessionOpenCountFixtures.create(a, 1, true));
 
     clients.claimLocks(a, one).orThrow();
     volume.endGracePeriod();
@@ -310,7 +311,7 @@ final class ReopenAfterRestartTest {
     volume.file("b"); // commits after the flag that the entity counts opens
     volume.restart();
 
-    clients.reopen(1, one, new SessionOpenCount(a, 1, true));
+    clients.reopen(1, one, SessionOpenCountFixtures.create(a, 1, true));
     clients.open(a, other);
     volume.endGracePeriod();
 
@@ -351,10 +352,10 @@ final class ReopenAfterRestartTest {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
     volume.restart();
-    clients.reopen(2, session, new SessionOpenCount(a, 1));
+    clients.reopen(2, session, SessionOpenCountFixtures.create(a, 1));
     clients.close(a, session);
 
-    clients.reopen(1, session, new SessionOpenCount(a, 1));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, 1));
     clients.unlink("a");
     volume.endGracePeriod();
 
@@ -369,8 +370,8 @@ final class ReopenAfterRestartTest {
     long b = volume.file("b");
     volume.restart();
 
-    clients.reopen(1, session, new SessionOpenCount(a, 1));
-    clients.reopen(2, session, new SessionOpenCount(b, 1));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, 1));
+    clients.reopen(2, session, SessionOpenCountFixtures.create(b, 1));
     volume.endGracePeriod();
 
     clients.unlink("a");
@@ -384,8 +385,10 @@ final class ReopenAfterRestartTest {
                 volume.askOk(VolumeCommand.GetIncarnation::new),
                 3,
                 session.ref(),
-                Collections.nCopies(VolumeCommand.MAX_REOPENED + 1, new SessionOpenCount(a, 1)),
-                r));
+                Collections.nCopies(
+                    VolumeCommand.MAX_REOPENED + 1, SessionOpenCountFixtures.create(a, 1)),
+                r,
+                0));
   }
 
   @Test
@@ -393,7 +396,7 @@ final class ReopenAfterRestartTest {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
     volume.restart();
-    clients.reopen(1, session, new SessionOpenCount(a, MAX_OPENS));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, MAX_OPENS));
     clients.unlink("a");
 
     session.stop();
@@ -423,7 +426,7 @@ final class ReopenAfterRestartTest {
     clients.unlink("a");
     volume.restart();
 
-    clients.reopen(1, session, new SessionOpenCount(a, 1));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, 1));
     volume.endGracePeriod();
     volume.<Done>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
 

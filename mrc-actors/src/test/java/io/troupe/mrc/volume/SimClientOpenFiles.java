@@ -6,6 +6,7 @@ import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.SessionOpenCountFixtures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -121,7 +122,7 @@ final class SimClientOpenFiles {
     open.forEach(
         (inode, knowing) -> {
           if (isReporting || !knowing.contains(now.number())) {
-            unknown.add(new SessionOpenCount(inode, 1, false));
+            unknown.add(SessionOpenCountFixtures.create(inode, 1, false));
           }
         });
     if (isReporting || !unknown.isEmpty()) {
@@ -157,7 +158,8 @@ final class SimClientOpenFiles {
                               }
                             }
                           }
-                        }))));
+                        })),
+            0));
   }
 
   private void close(SimMrcMachine to, PartitionServerIncarnation now) {

@@ -10,6 +10,7 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.history.SequentialModel;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -277,7 +278,7 @@ sealed interface SimMetadataOperation {
 
     @Override
     public VolumeCommand.Repeatable command(Consumer<String> answer) {
-      return new VolumeCommand.BeginTruncate(
+      return VolumeCommandFixtures.beginTruncate(
           ReplicatedPartitionSim.PERMANENT_FILE,
           size,
           Optional.empty(),

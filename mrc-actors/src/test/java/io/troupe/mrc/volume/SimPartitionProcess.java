@@ -81,7 +81,7 @@ abstract class SimPartitionProcess
         records,
         new PermanentLeadershipStub(),
         loop,
-        new PartitionServerIncarnation(new MasterEpoch(1), loop.random.nextLong()));
+        new PartitionServerIncarnation(new MasterEpoch(1), loop.random.nextLong(), 0));
   }
 
   SimPartitionProcess(

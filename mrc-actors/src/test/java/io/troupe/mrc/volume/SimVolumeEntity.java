@@ -44,7 +44,7 @@ final class SimVolumeEntity extends SimPartitionProcess {
         node.log().visible(),
         leadership,
         clock,
-        new PartitionServerIncarnation(leadership.epoch(), sim.stamp()));
+        new PartitionServerIncarnation(leadership.epoch(), sim.stamp(), 0));
     this.sim = sim;
     this.node = node;
     this.leadership = leadership;

@@ -40,7 +40,7 @@ final class StartupRequestStashTest {
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
   private static final MrcSettings SETTINGS =
-      new MrcSettings(
+      MrcSettingsFixtures.create(
           256,
           80,
           3,

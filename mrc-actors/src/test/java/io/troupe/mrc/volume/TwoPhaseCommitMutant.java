@@ -62,7 +62,8 @@ enum TwoPhaseCommitMutant {
                       .preparedTransactions(Optional.empty(), 1_000)
                       .getOrDefault(c.transaction(), c.ticket()),
                   c.carryOut(),
-                  c.replyTo()));
+                  c.replyTo(),
+                  0));
       case VolumeCommand.GetVerdict c when this == PRESUMES_COMMIT ->
           to.process.ask(
               new VolumeCommand.GetVerdict(

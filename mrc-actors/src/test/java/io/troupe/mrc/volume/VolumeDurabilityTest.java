@@ -20,6 +20,7 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -84,7 +85,7 @@ final class VolumeDurabilityTest {
 
   private static VolumeCommand.ReportSize report(
       long inode, long size, ActorRef<Result<Attributes>> replyTo) {
-    return new VolumeCommand.ReportSize(inode, 0, size, new FileTime(9, 0), false, replyTo);
+    return VolumeCommandFixtures.reportSize(inode, 0, size, new FileTime(9, 0), false, replyTo);
   }
 
   @Test
@@ -166,7 +167,7 @@ final class VolumeDurabilityTest {
 
     AttributesAndLayout cut =
         volume.<AttributesAndLayout>askOk(
-            r -> new VolumeCommand.BeginTruncate(file, 0, Optional.empty(), 0, r));
+            r -> VolumeCommandFixtures.beginTruncate(file, 0, Optional.empty(), 0, r));
     assertThat(syncs()).isEqualTo(syncs + 1);
     volume.<Attributes>askOk(
         r -> new VolumeCommand.EndTruncate(file, cut.attributes().truncateEpoch(), r));

@@ -85,7 +85,10 @@ final class VolumeEntityFixture implements AutoCloseable {
         Duration.ofSeconds(5),
         10,
         10,
-        durability);
+        durability,
+        Duration.ofSeconds(15),
+        Duration.ofSeconds(30),
+        ClientSessionTimeouts.DEFAULT);
   }
 
   private ActorRef<VolumeCommand> spawn(Instant now) {

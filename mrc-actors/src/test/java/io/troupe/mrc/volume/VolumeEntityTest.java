@@ -32,6 +32,7 @@ import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.file.FileEntity;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -352,7 +353,7 @@ final class VolumeEntityTest {
     long until = ChronoUnit.MICROS.between(Instant.EPOCH, VolumeEntityFixture.NOW.plusSeconds(9));
     return new VolumeCommand.Once(
         new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, number), false, 0, until),
-        new VolumeCommand.ReportSize(inode, 0, 100, written, false, replyTo));
+        VolumeCommandFixtures.reportSize(inode, 0, 100, written, false, replyTo));
   }
 
   @Test

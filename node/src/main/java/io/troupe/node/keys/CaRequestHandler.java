@@ -75,11 +75,7 @@ public final class CaRequestHandler {
    *
    * @param loginPort 0 if logins are disabled
    */
-  public record CaEndpoint(String seed, int port, int loginPort) {
-    public CaEndpoint(String seed, int port) {
-      this(seed, port, 0);
-    }
-  }
+  public record CaEndpoint(String seed, int port, int loginPort) {}
 
   private final CertificateAuthority authority;
   private final IssuedKeyRegistry issuedKeyRegistry;

@@ -238,7 +238,7 @@ final class NodeKeyEnrolment {
     previous.ifPresent(h -> roles.addAll(h.roles()));
     CertificateSubject certificateSubject =
         previous
-            .map(h -> new CertificateSubject(h.name(), roles, h.id()))
+            .map(h -> new CertificateSubject(h.name(), roles, h.id(), Optional.empty()))
             .orElseGet(() -> CertificateSubject.withNewId(node.toString(), roles));
     TlsCredentials tlsCredentials = issuer.issue(certificateSubject, Instant.now(), lifetime());
     keyFile.write(tlsCredentials);

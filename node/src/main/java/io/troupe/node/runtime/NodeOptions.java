@@ -26,9 +26,4 @@ public record NodeOptions(
       throw new IllegalArgumentException("a node needs at least one role");
     }
   }
-
-  /** Creates options without a join token. */
-  public NodeOptions(Set<Role> roles, Path data, List<String> seeds, Config config) {
-    this(roles, data, seeds, config, Optional.empty());
-  }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 final class CaRequestHandlerTest {
   private static final CaRequestHandler.CaEndpoint ENDPOINT =
-      new CaRequestHandler.CaEndpoint("[::1]:2551", 40_000);
+      new CaRequestHandler.CaEndpoint("[::1]:2551", 40_000, 0);
   private static final Optional<CertificateSubject> DIR =
       Optional.of(CertificateSubject.withNewId("head", Set.of(Role.DIR)));
   private static final String PUBLIC =

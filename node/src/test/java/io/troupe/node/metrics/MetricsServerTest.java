@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
-import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.fs.FileTime;
@@ -22,6 +21,9 @@ import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
+import io.troupe.node.ClusterViewFixtures;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
 import io.troupe.node.config.ConfigurationException;
 import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
@@ -58,17 +60,19 @@ class MetricsServerTest {
   @TempDir Path dir;
 
   private static ClusterView view() {
-    return new ClusterView(
+    return ClusterViewFixtures.create(
         new ViewVersion(1, 1),
         List.of(
-            new RegisteredNode(service(NODE, 70), true, 0),
-            new RegisteredNode(service(new NodeId(new UUID(0, 2)), 0), false, 9_000),
-            new RegisteredNode(service(new NodeId(new UUID(0, 3)), 0).givenUp(), false, 9_000)),
+            RegisteredNodeFixtures.create(service(NODE, 70), true, 0),
+            RegisteredNodeFixtures.create(service(new NodeId(new UUID(0, 2)), 0), false, 9_000),
+            RegisteredNodeFixtures.create(
+                service(new NodeId(new UUID(0, 3)), 0).givenUp(), false, 9_000)),
         List.of());
   }
 
   private static NodeRegistration service(NodeId node, long free) {
-    return new NodeRegistration(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, free);
+    return NodeRegistrationFixtures.create(
+        node, List.of(Role.OSD), "h:1", Optional.empty(), 100, free);
   }
 
   private static MetricsServer.Sources sources(Store store) {
@@ -107,7 +111,8 @@ class MetricsServerTest {
   private static SnapshotList scheduled(SnapshotInfo... snapshots) {
     SnapshotSchedule hourly =
         new SnapshotSchedule(Duration.ofHours(1), RetentionPolicy.parse("24h"));
-    return new SnapshotList(List.of(snapshots), 0, Optional.of(hourly), Optional.empty());
+    return new SnapshotList(
+        List.of(snapshots), 0, Optional.of(hourly), Optional.empty(), Optional.empty());
   }
 
   private static String get(int port) throws IOException, InterruptedException {

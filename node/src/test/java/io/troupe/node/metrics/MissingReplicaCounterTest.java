@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.RegisteredNode;
@@ -17,6 +16,9 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
+import io.troupe.node.ReplicaSetFixtures;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -29,8 +31,10 @@ final class MissingReplicaCounterTest {
   private static final PartitionRecord GROUP = PartitionRecord.first(List.of(A, B, C));
 
   private static RegisteredNode service(NodeId node, boolean online) {
-    return new RegisteredNode(
-        new NodeRegistration(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, 50), online, 0);
+    return RegisteredNodeFixtures.create(
+        NodeRegistrationFixtures.create(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, 50),
+        online,
+        0);
   }
 
   private static List<Long> missing(boolean allOnline, PartitionStatus... reports) {
@@ -48,7 +52,9 @@ final class MissingReplicaCounterTest {
             List.of(volume),
             Optional.of(GROUP),
             1,
-            List.of(new ReplicaSet(1, GROUP), new ReplicaSet(2, GROUP).beginning(true)));
+            List.of(
+                ReplicaSetFixtures.create(1, GROUP),
+                ReplicaSetFixtures.create(2, GROUP).beginning(true)));
     MissingReplicaCounter missing = new MissingReplicaCounter(view, List.of(reports));
     return List.of(missing.data(), missing.metadata(), missing.dir());
   }

@@ -38,7 +38,11 @@ final class AdminConnectionTest {
   private NodeRuntime node(Config config) throws IOException, InterruptedException {
     return NodeRuntime.start(
         new NodeOptions(
-            Set.of(Role.DIR, Role.MRC, Role.OSD), dir.resolve("data"), List.of(), config));
+            Set.of(Role.DIR, Role.MRC, Role.OSD),
+            dir.resolve("data"),
+            List.of(),
+            config,
+            Optional.empty()));
   }
 
   @Test

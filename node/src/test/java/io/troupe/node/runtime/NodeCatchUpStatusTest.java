@@ -12,6 +12,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.ClusterViewFixtures;
 import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.group.GroupCatchUpStatus;
 import java.util.List;
@@ -32,7 +33,7 @@ final class NodeCatchUpStatusTest {
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
             List.of(PartitionRecord.first(MEMBERS), PartitionRecord.first(MEMBERS)),
             state);
-    return new ClusterView(new ViewVersion(1, 1), List.of(), List.of(volume));
+    return ClusterViewFixtures.create(new ViewVersion(1, 1), List.of(), List.of(volume));
   }
 
   private static GroupCatchUpStatus member(int partition, boolean complete, int percent) {

@@ -37,7 +37,8 @@ final class NodeKeyEnrolmentTest {
   private NodeKeyEnrolment of(
       NodeId as, Map<String, String> keys, Set<Role> roles, String... seeds) {
     Config config = ConfigurationLoader.load(Optional.empty(), keys, ConfigFactory.empty());
-    return new NodeKeyEnrolment(new NodeOptions(roles, dir, List.of(seeds), config), dir, as);
+    return new NodeKeyEnrolment(
+        new NodeOptions(roles, dir, List.of(seeds), config, Optional.empty()), dir, as);
   }
 
   private NodeKeyEnrolment first(Map<String, String> keys) {
@@ -145,7 +146,10 @@ final class NodeKeyEnrolmentTest {
     assertThat(more.subject())
         .contains(
             new CertificateSubject(
-                certificateSubject.name(), Set.of(Role.DIR, Role.OSD), certificateSubject.id()));
+                certificateSubject.name(),
+                Set.of(Role.DIR, Role.OSD),
+                certificateSubject.id(),
+                Optional.empty()));
     assertThat(afterNewId.subject().orElseThrow().name()).isEqualTo(next.toString());
     assertThat(afterNewId.subject().orElseThrow().id()).isNotEqualTo(certificateSubject.id());
     assertThat(afterNewId.authorities()).isEqualTo(was.authorities());

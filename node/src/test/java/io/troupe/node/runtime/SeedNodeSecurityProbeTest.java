@@ -72,7 +72,8 @@ final class SeedNodeSecurityProbeTest {
   }
 
   private NodeKeyEnrolment of(Set<Role> roles, String... seeds) {
-    return new NodeKeyEnrolment(new NodeOptions(roles, data, List.of(seeds), config()), data, node);
+    return new NodeKeyEnrolment(
+        new NodeOptions(roles, data, List.of(seeds), config(), Optional.empty()), data, node);
   }
 
   private TlsCredentials enrolWithTls(Set<Role> roles, String... seeds) throws IOException {

@@ -30,7 +30,23 @@ final class StartupWaiterTest {
 
   private static NodeRegistration osd(long startMillis, Optional<StreamEndpoint> stream) {
     Build build = Build.ofNodeStartedAt(Instant.ofEpochMilli(startMillis));
-    return new NodeRegistration(NODE, List.of(Role.OSD), "h:1", stream, 1, 1, Optional.of(build));
+    return new NodeRegistration(
+        NODE,
+        List.of(Role.OSD),
+        "h:1",
+        stream,
+        1,
+        1,
+        Optional.of(build),
+        "",
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty());
   }
 
   @Test

@@ -32,18 +32,6 @@ public record ShardHost(
     public static final Site ANY = new Site(0, Integer.MAX_VALUE);
   }
 
-  /** An OSD of a set without sites. */
-  public ShardHost(
-      NodeId osd,
-      State state,
-      String host,
-      String zone,
-      long freeBytes,
-      boolean isEligible,
-      long process) {
-    this(osd, state, host, zone, freeBytes, isEligible, process, Site.ANY);
-  }
-
   /** What the cluster knows of an OSD. */
   public enum State {
     UP,
@@ -63,6 +51,6 @@ public record ShardHost(
 
   /** Stands for an OSD that the registry does not list. */
   static ShardHost unknown(NodeId osd) {
-    return new ShardHost(osd, State.GONE, osd.toString(), "", 0, false, 0);
+    return new ShardHost(osd, State.GONE, osd.toString(), "", 0, false, 0, ShardHost.Site.ANY);
   }
 }

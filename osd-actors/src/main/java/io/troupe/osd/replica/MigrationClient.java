@@ -421,7 +421,7 @@ public final class MigrationClient {
                       t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot(), t.nextEpoch()));
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
-          forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
+          forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r, false));
       case ReplicaRequest.Sync s ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.SyncOfFormerOsd _,

@@ -79,19 +79,6 @@ final class PerFileRequestScheduler {
   private Optional<FileSpaceUsageScan> usageScan = Optional.empty();
   private final List<ReplicaRequest.Describe> describing = new ArrayList<>();
 
-  /** Creates a core that cannot migrate. */
-  PerFileRequestScheduler(FileDataHandle objects, OsdSettings settings, ReplicaEffects effects) {
-    this(objects, settings, effects, EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class));
-  }
-
-  PerFileRequestScheduler(
-      FileDataHandle objects,
-      OsdSettings settings,
-      ReplicaEffects effects,
-      Set<WriteSequenceTracker.ReplaySafetyRule> ranksRules) {
-    this(objects, settings, effects, ranksRules, MigrationTransport.NONE, MigrationSafetyRules.ALL);
-  }
-
   PerFileRequestScheduler(
       FileDataHandle objects,
       OsdSettings settings,
@@ -107,7 +94,7 @@ final class PerFileRequestScheduler {
         rules);
   }
 
-  private PerFileRequestScheduler(
+  PerFileRequestScheduler(
       FileDataHandle objects,
       OsdSettings settings,
       ReplicaEffects effects,

@@ -444,7 +444,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
 
   @Override
   public DataSyncReply synced() {
-    return new DataSyncReply(objects.incarnation(), BootId.ID);
+    return new DataSyncReply(objects.incarnation(), BootId.ID, false);
   }
 
   @Override

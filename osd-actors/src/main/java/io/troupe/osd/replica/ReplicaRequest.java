@@ -59,9 +59,6 @@ sealed interface ReplicaRequest {
       int nextEpoch,
       Consumer<Result<Done>> answer)
       implements WithResult<Done> {
-    Truncate(int epoch, long sizeBytes, ReplicaLocation location, Consumer<Result<Done>> answer) {
-      this(epoch, sizeBytes, location, 0, 0, answer);
-    }
 
     static Truncate of(ReplicaCommand.Truncate c) {
       return new Truncate(
@@ -116,12 +113,7 @@ sealed interface ReplicaRequest {
       Optional<OsdId> from,
       int newestSnapshot,
       Consumer<Result<Done>> answer)
-      implements WithResult<Done> {
-    PrepareTarget(
-        int number, int truncateEpoch, Optional<OsdId> from, Consumer<Result<Done>> answer) {
-      this(number, truncateEpoch, from, 0, answer);
-    }
-  }
+      implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Keep}. */
   record TakeOwnership(

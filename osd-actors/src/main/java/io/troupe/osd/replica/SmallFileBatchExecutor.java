@@ -13,6 +13,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -160,7 +161,8 @@ final class SmallFileBatchExecutor {
             objects.commitRecord(),
             objects.incarnation(),
             objects.isCommitRecordCurrent(),
-            objects.sequencer());
+            objects.sequencer(),
+            EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class));
     objects.persistWithCommits(writeSequenceTracker::encode);
     return new PendingWrite(
         index,

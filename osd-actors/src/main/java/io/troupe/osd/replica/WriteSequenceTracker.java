@@ -5,7 +5,6 @@ import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.osd.store.WriteSequenceNumberGenerator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -169,21 +168,6 @@ final class WriteSequenceTracker {
   private long last;
 
   private UnwrittenBytes unwritten;
-
-  /**
-   * Restores the state of a replica that was just opened.
-   *
-   * @param note the state in the last commit; empty if there was no commit since ranks were
-   *     introduced
-   * @param isLast no later commit can have happened
-   */
-  WriteSequenceTracker(
-      Optional<byte[]> note,
-      long incarnation,
-      boolean isLast,
-      WriteSequenceNumberGenerator writeSequencer) {
-    this(note, incarnation, isLast, writeSequencer, EnumSet.allOf(ReplaySafetyRule.class));
-  }
 
   WriteSequenceTracker(
       Optional<byte[]> note,

@@ -29,13 +29,7 @@ public interface PeerSegmentClient {
       boolean isReachable,
       boolean isStaying,
       boolean isLost,
-      boolean isRemote) {
-    /** A member in this node's site. */
-    public Member(
-        NodeId node, boolean isVoter, boolean isReachable, boolean isStaying, boolean isLost) {
-      this(node, isVoter, isReachable, isStaying, isLost, false);
-    }
-  }
+      boolean isRemote) {}
 
   /**
    * Returns the current members, the nearest first. A member without a vote may be missing briefly.

@@ -428,7 +428,7 @@ final class SegmentReplicaEntity {
     Result<DataSyncReply> result =
         failure
             .<Result<DataSyncReply>>map(why -> Result.failed(Errno.EIO, why))
-            .orElseGet(() -> Result.ok(new DataSyncReply(incarnation, replicaId)));
+            .orElseGet(() -> Result.ok(new DataSyncReply(incarnation, replicaId, false)));
     syncs.forEach(s -> s.tell(result));
     syncs = List.of();
     sync();

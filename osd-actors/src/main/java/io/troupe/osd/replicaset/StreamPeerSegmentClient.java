@@ -88,7 +88,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
       // The master or the epoch is new. No sync completes until the voters are known.
       return view.set(set).map(s -> s.keepers().keepers()).orElse(PLACEHOLDER_MEMBERS).stream()
           .filter(n -> !n.equals(dirViewCache.self()) && !witnesses.contains(n))
-          .map(n -> new Member(n, true, false, true, false))
+          .map(n -> new Member(n, true, false, true, false, false))
           .toList();
     }
     List<NodeId> wanted = view.set(set).map(s -> s.keepers().wanted()).orElse(List.of());

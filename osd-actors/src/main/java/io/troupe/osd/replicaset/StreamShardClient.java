@@ -141,7 +141,7 @@ record StreamShardClient(
         entities.ask(
             OsdId.of(osd),
             file(SegmentReplicaEntity.CONTROL_SEGMENT),
-            r -> new ReplicaCommand.FindExtents(first, r),
+            r -> new ReplicaCommand.FindExtents(first, r, false),
             LIST_TIMEOUT);
     return reply
         .thenApply(Result::orThrow)

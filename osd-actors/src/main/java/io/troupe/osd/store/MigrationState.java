@@ -73,10 +73,10 @@ public sealed interface MigrationState {
 
   default void encode(ByteBuffer out) {
     switch (this) {
-      case Local h -> put(out, 0, NO_OSD, new DataSyncReply(0, 0));
+      case Local h -> put(out, 0, NO_OSD, new DataSyncReply(0, 0, false));
       case Incoming c ->
-          put(out, 1, c.from().map(OsdId::uuid).orElse(NO_OSD), new DataSyncReply(0, 0));
-      case Outgoing g -> put(out, 2, g.to().uuid(), new DataSyncReply(0, 0));
+          put(out, 1, c.from().map(OsdId::uuid).orElse(NO_OSD), new DataSyncReply(0, 0, false));
+      case Outgoing g -> put(out, 2, g.to().uuid(), new DataSyncReply(0, 0, false));
       case Migrated g -> put(out, g.isKnownToMrc() ? 4 : 3, g.to().uuid(), g.last());
     }
   }
@@ -92,7 +92,7 @@ public sealed interface MigrationState {
     byte kind = in.get();
     int number = in.getInt();
     OsdId other = new OsdId(new UUID(in.getLong(), in.getLong()));
-    DataSyncReply last = new DataSyncReply(in.getLong(), in.getLong());
+    DataSyncReply last = new DataSyncReply(in.getLong(), in.getLong(), false);
     return switch (kind) {
       case 0 -> new Local(number);
       case 1 -> new Incoming(number, Optional.of(other).filter(o -> !o.uuid().equals(NO_OSD)));

@@ -77,7 +77,8 @@ public record ObjectReadPlan(
   /** Returns the metadata of the read's reply. */
   public ObjectIoResult replyMetadata() {
     // Truncates wait for reads.
-    ObjectIoResult reply = new ObjectIoResult(length, owner.incarnation(), owner.truncateEpoch());
+    ObjectIoResult reply =
+        new ObjectIoResult(length, owner.incarnation(), owner.truncateEpoch(), 0);
     int unwritten = firstUnwritten();
     return unwritten < length
         ? reply.withUnwrittenAt(unwritten)

@@ -341,7 +341,7 @@ record OsdFileLifecycleRecord(
     List<MigrationSourceOsd> found = new ArrayList<>();
     for (int left = in.get(); left > 0; left--) {
       OsdId osd = new OsdId(new UUID(in.getLong(), in.getLong()));
-      found.add(new MigrationSourceOsd(osd, new DataSyncReply(in.getLong(), in.getLong())));
+      found.add(new MigrationSourceOsd(osd, new DataSyncReply(in.getLong(), in.getLong(), false)));
     }
     return List.copyOf(found);
   }

@@ -92,7 +92,9 @@ final class CapabilityVerifierTest {
             PermissionBits.READ,
             1,
             then.plus(FileCapabilityToken.VALIDITY),
-            List.of(OSD))
+            List.of(OSD),
+            1,
+            0)
         .signed(SECRET);
   }
 
@@ -143,7 +145,8 @@ final class CapabilityVerifierTest {
             1,
             now.plus(FileCapabilityToken.VALIDITY),
             List.of(OSD),
-            3);
+            3,
+            0);
 
     assertThat(presents(run.signed(SECRET))).isTrue();
 
@@ -252,7 +255,9 @@ final class CapabilityVerifierTest {
                 PermissionBits.READ,
                 1,
                 now.plus(FileCapabilityToken.VALIDITY),
-                List.of(OsdId.ofSet(5)))
+                List.of(OsdId.ofSet(5)),
+                1,
+                0)
             .signed(SECRET);
     assertThat(admits(LIMITED, cached)).isFalse();
 

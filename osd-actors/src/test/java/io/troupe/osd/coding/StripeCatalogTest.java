@@ -73,7 +73,8 @@ class StripeCatalogTest {
             hung.zone(),
             hung.freeBytes(),
             true,
-            hung.process() + 1);
+            hung.process() + 1,
+            ShardHost.Site.ANY);
     cluster.osds().getFirst().state = ShardHost.State.AWAY;
     for (long now = 0; now < 100_000; now += 1_000) {
       boolean unused = catalog.auditNext(List.of(hung), now);

@@ -198,6 +198,8 @@ final class MigrationEdgeCasesTest {
             1,
             0,
             new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(from.id)),
+            0,
+            0,
             truncateReplies::add));
     assertThat(truncateReplies).isEmpty();
 
@@ -224,8 +226,8 @@ final class MigrationEdgeCasesTest {
     Optional<OsdId> another = Optional.of(new OsdId(new UUID(1, 2)));
     List<Result<Done>> answers = new ArrayList<>();
 
-    to.submit(new ReplicaRequest.PrepareTarget(number, 0, another, answers::add));
-    to.submit(new ReplicaRequest.PrepareTarget(number + 1, 0, another, answers::add));
+    to.submit(new ReplicaRequest.PrepareTarget(number, 0, another, 0, answers::add));
+    to.submit(new ReplicaRequest.PrepareTarget(number + 1, 0, another, 0, answers::add));
     to.submit(new ReplicaRequest.Discard(number + 1, another, answers::add));
     run();
     network.holdsSync = false;

@@ -791,6 +791,8 @@ final class MigrationSimTest {
               epoch,
               (long) kept * UNIT,
               new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(location)),
+              0,
+              0,
               result -> answer.accept(result.map(d -> 0L))));
     }
 

@@ -263,6 +263,8 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
             ++epoch,
             (long) kept * UNIT,
             location,
+            0,
+            0,
             reply -> {
               clientWaits = false;
               if (reply instanceof Result.Failed<Done> f

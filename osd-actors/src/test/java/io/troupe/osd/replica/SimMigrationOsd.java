@@ -155,7 +155,7 @@ final class SimMigrationOsd {
           new ReplicaRequest.PrepareTarget(
               q.number(), q.truncateEpoch(), Optional.of(id), q.newestSnapshot(), done);
       case OutgoingMigrationRequest.Truncate q ->
-          new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), done);
+          new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), 0, 0, done);
       case OutgoingMigrationRequest.Sync _ ->
           new ReplicaRequest.Sync(
               false, result -> answer.accept(result.map(DataSyncReply::incarnation)));

@@ -41,7 +41,14 @@ final class SimReplicaEntity implements PerFileRequestScheduler.ReplicaEffects {
       Host host,
       Set<WriteSequenceTracker.ReplaySafetyRule> rules) {
     this.host = host;
-    this.core = new PerFileRequestScheduler(objects, settings(maxWaiting), this, rules);
+    this.core =
+        new PerFileRequestScheduler(
+            objects,
+            settings(maxWaiting),
+            this,
+            rules,
+            MigrationTransport.NONE,
+            MigrationSafetyRules.ALL);
   }
 
   SimReplicaEntity(

@@ -442,6 +442,8 @@ final class SimReplicaFile {
             truncateOrDelete.epoch(),
             (long) kept * UNIT,
             LOCATION,
+            0,
+            0,
             answer(result -> ended(truncateOrDelete, result))));
   }
 

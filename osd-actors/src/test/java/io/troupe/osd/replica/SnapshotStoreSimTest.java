@@ -254,7 +254,7 @@ final class SnapshotStoreSimTest {
       file.epoch++;
       osd.<Done>call(
               file.inode,
-              r -> new ReplicaRequest.Truncate(file.epoch, (long) kept * UNIT, LOCATION, r))
+              r -> new ReplicaRequest.Truncate(file.epoch, (long) kept * UNIT, LOCATION, 0, 0, r))
           .orThrow();
       truncated(file, kept);
     }

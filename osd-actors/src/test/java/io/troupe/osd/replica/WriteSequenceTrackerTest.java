@@ -31,7 +31,7 @@ final class WriteSequenceTrackerTest {
   private WriteSequenceTracker file = begin();
 
   private WriteSequenceTracker begin() {
-    return new WriteSequenceTracker(committed, ++incarnation, true, writeSequencer);
+    return WriteSequenceTrackerFixtures.create(committed, ++incarnation, true, writeSequencer);
   }
 
   private void sync() {
@@ -57,7 +57,7 @@ final class WriteSequenceTrackerTest {
   @Test
   void decodesTheUnwrittenBytesOfACommitAlone() {
     var tracker =
-        new WriteSequenceTracker(
+        WriteSequenceTrackerFixtures.create(
             Optional.empty(), 1, true, new WriteSequenceNumberGenerator(1, true, () -> now));
     var unused = tracker.written(0, 0, 100, false);
     tracker.truncated(60, 4096);
@@ -84,7 +84,7 @@ final class WriteSequenceTrackerTest {
     long lost = file.written(0, 0, 100, false);
 
     var restored = new WriteSequenceNumberGenerator(10, true, () -> now);
-    file = new WriteSequenceTracker(committed, ++incarnation, true, restored);
+    file = WriteSequenceTrackerFixtures.create(committed, ++incarnation, true, restored);
 
     assertThat(checkReplay(lost, 0, 100)).isInstanceOf(ReplayDecision.Refused.class);
   }
@@ -183,7 +183,7 @@ final class WriteSequenceTrackerTest {
 
     for (int i = 0; i < 4; i++) {
       incarnation += i % 2; // clean restarts and crashes alternate
-      file = new WriteSequenceTracker(committed, incarnation, true, writeSequencer);
+      file = WriteSequenceTrackerFixtures.create(committed, incarnation, true, writeSequencer);
 
       assertThat(checkReplay(old, 0, 4096)).isEqualTo(missing(new MissingPart(0, 100)));
       assertThat(checkReplay(old, 100, 50)).isEqualTo(missing());
@@ -354,7 +354,7 @@ final class WriteSequenceTrackerTest {
   void unrecordedStartIsOrderedBetweenItsNeighbours() {
     long old = file.written(0, 0, 100, false);
     file =
-        new WriteSequenceTracker(
+        WriteSequenceTrackerFixtures.create(
             committed,
             ++incarnation,
             true,
@@ -364,10 +364,10 @@ final class WriteSequenceTrackerTest {
     assertThat(file.replayed(lost(old), 0, List.of(new MissingPart(0, 50)))).isEqualTo(old);
     sync();
     WriteSequenceNumberGenerator next = new WriteSequenceNumberGenerator(5001, true, () -> now);
-    file = new WriteSequenceTracker(committed, ++incarnation, true, next);
+    file = WriteSequenceTrackerFixtures.create(committed, ++incarnation, true, next);
     assertThat(checkReplay(old, 0, 100)).isEqualTo(missing());
     long later = file.written(0, 0, 100, false);
-    file = new WriteSequenceTracker(committed, ++incarnation, true, next);
+    file = WriteSequenceTrackerFixtures.create(committed, ++incarnation, true, next);
 
     assertThat(checkReplay(later, 0, 100)).isEqualTo(missing(new MissingPart(0, 100)));
   }
@@ -375,7 +375,7 @@ final class WriteSequenceTrackerTest {
   @Test
   void refusesReplayIfTheIndexIsIncomplete() {
     long old = file.written(0, 0, 1, false);
-    file = new WriteSequenceTracker(committed, ++incarnation, false, writeSequencer);
+    file = WriteSequenceTrackerFixtures.create(committed, ++incarnation, false, writeSequencer);
 
     assertThat(checkReplay(old, 0, 1)).isInstanceOf(ReplayDecision.Refused.class);
   }
@@ -384,7 +384,7 @@ final class WriteSequenceTrackerTest {
   void cleanRestartContinuesTheCommittedSpan() {
     long first = file.written(0, 0, 100, false);
     sync();
-    file = new WriteSequenceTracker(committed, incarnation, true, writeSequencer);
+    file = WriteSequenceTrackerFixtures.create(committed, incarnation, true, writeSequencer);
     long second = file.written(0, 0, 50, false);
     sync();
     crash();

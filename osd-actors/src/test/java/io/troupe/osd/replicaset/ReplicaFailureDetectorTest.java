@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
@@ -24,9 +25,31 @@ final class ReplicaFailureDetectorTest {
   private final ReplicaFailureDetector failures = new ReplicaFailureDetector();
 
   private static ClusterView view(boolean online, long silentMillis) {
-    var osd = new NodeRegistration(OSD, List.of(Role.OSD), "h:1", Optional.empty(), 1, 1);
+    var osd =
+        new NodeRegistration(
+            OSD,
+            List.of(Role.OSD),
+            "h:1",
+            Optional.empty(),
+            1,
+            1,
+            Optional.empty(),
+            "",
+            Optional.empty(),
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty());
     return new ClusterView(
-        ViewVersion.NONE, List.of(new RegisteredNode(osd, online, silentMillis)), List.of());
+        ViewVersion.NONE,
+        List.of(new RegisteredNode(osd, online, silentMillis, 0, false, false)),
+        List.of(),
+        Optional.empty(),
+        ProtocolVersions.FIRST,
+        List.of());
   }
 
   @ParameterizedTest

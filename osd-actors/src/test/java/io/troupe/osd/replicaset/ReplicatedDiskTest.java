@@ -164,7 +164,7 @@ class ReplicatedDiskTest {
     ReplicationFlowControl flowControl = new ReplicationFlowControl();
     List<PeerSegmentClient.Member> members =
         List.of(
-            new PeerSegmentClient.Member(B, true, false, true, false),
+            new PeerSegmentClient.Member(B, true, false, true, false, false),
             new PeerSegmentClient.Member(C, true, true, true, false, true));
 
     for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
@@ -416,7 +416,7 @@ class ReplicatedDiskTest {
     public List<Member> members() {
       boolean stays = !left || unknownViews > 0;
       return List.of(
-          new Member(B, stays, true, stays, false),
+          new Member(B, stays, true, stays, false, false),
           new Member(C, true, true, true, false, isCRemote));
     }
 

@@ -277,7 +277,7 @@ final class SegmentReplicaEntityTest {
     second.expectNoMessage(Duration.ofMillis(60));
 
     copy.retire();
-    segment.tell(new ReplicaCommand.Free(0, 4096));
+    segment.tell(new ReplicaCommand.Free(0, 4096, List.of()));
 
     assertFailed(first);
     assertFailed(second);

@@ -17,9 +17,9 @@ class SyncQuorumTrackerTest {
   private final SyncQuorumTracker quorum =
       new SyncQuorumTracker(
           List.of(
-              new PeerSegmentClient.Member(LEARNER, false, true, true, false),
-              new PeerSegmentClient.Member(OFFLINE, true, false, true, false),
-              new PeerSegmentClient.Member(ONLINE, true, true, true, false)));
+              new PeerSegmentClient.Member(LEARNER, false, true, true, false, false),
+              new PeerSegmentClient.Member(OFFLINE, true, false, true, false, false),
+              new PeerSegmentClient.Member(ONLINE, true, true, true, false, false)));
 
   @Test
   void resendsGoOnlyToVotersAndToReachableOnesFirst() {
@@ -33,13 +33,13 @@ class SyncQuorumTrackerTest {
     NodeId hung = new NodeId(new UUID(0, 4));
     quorum.updateMembers(
         List.of(
-            new PeerSegmentClient.Member(hung, true, true, true, false),
-            new PeerSegmentClient.Member(ONLINE, true, true, true, false)));
+            new PeerSegmentClient.Member(hung, true, true, true, false, false),
+            new PeerSegmentClient.Member(ONLINE, true, true, true, false, false)));
     quorum.others().forEach(member -> quorum.recordReply(member, false));
     ReplicationFlowControl flowControl = new ReplicationFlowControl();
     assertThat(
             flowControl.admit(
-                List.of(new PeerSegmentClient.Member(hung, true, true, true, false)),
+                List.of(new PeerSegmentClient.Member(hung, true, true, true, false, false)),
                 1,
                 n -> false))
         .containsExactly(hung);

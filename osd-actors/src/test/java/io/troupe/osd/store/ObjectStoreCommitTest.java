@@ -99,7 +99,7 @@ final class ObjectStoreCommitTest {
         };
     CallerRunsThread thread =
         new CallerRunsThread(
-            () -> ((CallerRunsThread) Thread.currentThread()).runInline(task), "carrying");
+            () -> ((CallerRunsThread) Thread.currentThread()).runInline(task), "carrying", true);
     thread.setDaemon(true);
     thread.start();
 
@@ -123,7 +123,7 @@ final class ObjectStoreCommitTest {
         };
     CallerRunsThread second =
         new CallerRunsThread(
-            () -> ((CallerRunsThread) Thread.currentThread()).runInline(task), "carrying");
+            () -> ((CallerRunsThread) Thread.currentThread()).runInline(task), "carrying", true);
     second.setDaemon(true);
     second.start();
 

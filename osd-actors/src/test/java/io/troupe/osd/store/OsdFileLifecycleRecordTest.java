@@ -46,14 +46,15 @@ final class OsdFileLifecycleRecordTest {
                         new MigrationState.Outgoing(4, OsdId.ofSet(5)), r.formerOsds()),
                     r.withMigrationState(
                         new MigrationState.Migrated(
-                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9), false),
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9, false), false),
                         r.formerOsds()),
                     r.withMigrationState(
                         new MigrationState.Migrated(
-                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9), true),
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9, false), true),
                         List.of(
-                            new MigrationSourceOsd(OsdId.ofSet(8), new DataSyncReply(1, -2)),
-                            new MigrationSourceOsd(OsdId.ofSet(9), new DataSyncReply(3, 4))))));
+                            new MigrationSourceOsd(OsdId.ofSet(8), new DataSyncReply(1, -2, false)),
+                            new MigrationSourceOsd(
+                                OsdId.ofSet(9), new DataSyncReply(3, 4, false))))));
   }
 
   @ParameterizedTest

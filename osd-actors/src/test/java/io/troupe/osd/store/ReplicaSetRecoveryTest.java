@@ -95,7 +95,7 @@ final class ReplicaSetRecoveryTest {
   }
 
   private void put(int i, boolean votes, boolean reachable, boolean wanted, boolean isLost) {
-    members.put(i, new PeerSegmentClient.Member(node(i), votes, reachable, wanted, isLost));
+    members.put(i, new PeerSegmentClient.Member(node(i), votes, reachable, wanted, isLost, false));
   }
 
   /** Starts a new master on node A. */
@@ -962,7 +962,7 @@ final class ReplicaSetRecoveryTest {
     @Override
     public List<Member> members() {
       List<Member> all = new ArrayList<>(members.values());
-      all.add(new Member(node(A), true, true, true, false));
+      all.add(new Member(node(A), true, true, true, false, false));
       all.removeIf(m -> m.node().equals(node(self)));
       order = changesOrder ? order + 1 : 0;
       return order / 2 % 2 == 0 ? all : all.reversed();

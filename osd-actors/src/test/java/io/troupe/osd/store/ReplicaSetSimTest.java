@@ -939,7 +939,8 @@ class ReplicaSetSimTest {
       int member = readers.nextInt(NODES);
       MemorySegment memory = MemorySegment.ofArray(new byte[reader.content.length]);
       ReadRedirect.FetchResult fetchResult =
-          new ReadRedirect(node(member), 0, new ObjectIoResult(reader.content.length, 0), reader.to)
+          new ReadRedirect(
+                  node(member), 0, new ObjectIoResult(reader.content.length, 0, 0, 0), reader.to)
               .fetch(
                   1, (file, o, at, into) -> read(member, (int) file.inode(), o, at, into), memory)
               .toCompletableFuture()
@@ -1025,7 +1026,8 @@ class ReplicaSetSimTest {
             votes,
             i != unreachable,
             isWanted,
-            !isWanted && i == unreachable && isDeclaredLost);
+            !isWanted && i == unreachable && isDeclaredLost,
+            false);
       }
 
       private interface Task {

@@ -363,7 +363,8 @@ final class SimCodedSet {
                       voters.contains(node),
                       node.shards.isOnline(),
                       !node.isLeaving(),
-                      node.is(ShardHost.State.REMOVED)))
+                      node.is(ShardHost.State.REMOVED),
+                      false))
           .toList();
     }
 

@@ -95,7 +95,8 @@ public final class SimShardClient implements ShardClient {
                     osd.zone,
                     osd.disk().freeBytes(),
                     true,
-                    osd.process()))
+                    osd.process(),
+                    ShardHost.Site.ANY))
         .toList();
   }
 

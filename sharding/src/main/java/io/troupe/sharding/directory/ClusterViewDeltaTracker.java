@@ -109,7 +109,8 @@ final class ClusterViewDeltaTracker {
   ClusterUpdate withPolicies(ClusterViewDelta news) {
     boolean isKnown =
         !news.since().equals(ViewVersion.NONE) && news.since().number() >= policiesChangedAt;
-    return new ClusterUpdate(news, isKnown ? Optional.empty() : Optional.of(policies));
+    return new ClusterUpdate(
+        news, isKnown ? Optional.empty() : Optional.of(policies), Optional.empty());
   }
 
   /** The full current view. */

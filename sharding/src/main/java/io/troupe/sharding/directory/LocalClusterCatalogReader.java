@@ -63,7 +63,7 @@ public final class LocalClusterCatalogReader {
                 new ClusterView(
                     ViewVersion.NONE,
                     state.services().stream()
-                        .map(s -> new RegisteredNode(s, false, Long.MAX_VALUE))
+                        .map(s -> new RegisteredNode(s, false, Long.MAX_VALUE, 0, false, false))
                         .toList(),
                     state.volumes(),
                     state.dirGroup(),

@@ -63,7 +63,7 @@ final class ReplicaSetPlacement {
       }
       List<NodeId> chosen = choose(sites, online, redundancy.copies(), load);
       chosen.forEach(n -> load.merge(n, 1, Integer::sum));
-      all.add(new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen)));
+      all.add(new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen), false, List.of()));
     }
     return List.copyOf(all.subList(known.size(), all.size()));
   }

@@ -4,6 +4,7 @@ import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
@@ -209,6 +210,9 @@ final class ReplicaSetPlanner {
     return new ClusterView(
         ViewVersion.NONE,
         state.services().stream().map(s -> liveness.status(s, now)).toList(),
+        List.of(),
+        Optional.empty(),
+        ProtocolVersions.FIRST,
         List.of());
   }
 }

@@ -108,7 +108,9 @@ final class ServiceLiveness {
         h.record(),
         silent <= limits.offlineAfter().toMillis(),
         silent,
-        Math.abs(ahead) < CLOCK_SKEW_THRESHOLD_MILLIS ? 0 : ahead / 1000);
+        Math.abs(ahead) < CLOCK_SKEW_THRESHOLD_MILLIS ? 0 : ahead / 1000,
+        false,
+        false);
   }
 
   /**
@@ -116,15 +118,19 @@ final class ServiceLiveness {
    * later, and counts as online.
    */
   private RegisteredNode inheritedStatus(NodeRegistration stored, Instant now) {
-    RegisteredNode offline = new RegisteredNode(stored, false, Long.MAX_VALUE);
+    RegisteredNode offline = new RegisteredNode(stored, false, Long.MAX_VALUE, 0, false, false);
     long since = silentMillis(started, now);
     if (inheritedView.isEmpty() || since > limits.offlineAfter().toMillis()) {
       return offline;
     }
     RegisteredNode inherited =
-        inheritedView.get().service(stored.node()).orElse(new RegisteredNode(stored, true, 0));
+        inheritedView
+            .get()
+            .service(stored.node())
+            .orElse(new RegisteredNode(stored, true, 0, 0, false, false));
     return inherited.online()
-        ? new RegisteredNode(inherited.record(), true, inherited.silentMillis() + since)
+        ? new RegisteredNode(
+            inherited.record(), true, inherited.silentMillis() + since, 0, false, false)
         : offline;
   }
 

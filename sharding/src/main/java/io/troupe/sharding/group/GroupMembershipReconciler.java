@@ -86,12 +86,7 @@ public final class GroupMembershipReconciler {
    * @param witnesses see {@link ReplicationGroupHandle#witnesses()}
    */
   public record CatalogEntry(
-      PartitionId id, PartitionRecord record, boolean isNew, List<NodeId> witnesses) {
-    /** A group without witnesses. */
-    public CatalogEntry(PartitionId id, PartitionRecord record, boolean isNew) {
-      this(id, record, isNew, List.of());
-    }
-  }
+      PartitionId id, PartitionRecord record, boolean isNew, List<NodeId> witnesses) {}
 
   /** The actor's messages, all of which it sends to itself. */
   public sealed interface Command {}

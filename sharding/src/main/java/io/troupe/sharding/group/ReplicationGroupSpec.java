@@ -42,16 +42,6 @@ public record ReplicationGroupSpec(
     known = List.copyOf(known);
   }
 
-  /** Describes a new, empty group with the given members. */
-  public ReplicationGroupSpec(
-      ReplicationGroupId id,
-      LeasedResourceId cell,
-      List<NodeId> first,
-      GroupRanges ranges,
-      Duration lease) {
-    this(id, cell.name(), cell, StartMode.EMPTY, first, ranges, lease);
-  }
-
   VoterConfiguration membership() {
     return new VoterConfiguration(
         known.stream().map(ReplicationGroupSpec::member).collect(Collectors.toSet()));

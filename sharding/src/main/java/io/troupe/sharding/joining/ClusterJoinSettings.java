@@ -30,16 +30,4 @@ public record ClusterJoinSettings(
     seeds = List.copyOf(seeds);
     rejoin = List.copyOf(rejoin);
   }
-
-  /** Creates settings for a node without a persisted cluster identity. */
-  public ClusterJoinSettings(
-      String host,
-      int port,
-      NodeId node,
-      Set<Role> roles,
-      List<String> seeds,
-      List<String> rejoin,
-      Config config) {
-    this(host, port, node, roles, seeds, rejoin, ClusterIdentityStore.NONE, config);
-  }
 }

@@ -48,18 +48,6 @@ sealed interface PeerProbeResult {
       fenced = List.copyOf(fenced);
     }
 
-    /** A node that is not cut off, and knows of no fenced nodes. */
-    public Node(
-        NodeId node,
-        long process,
-        ClusterJoinPhase stage,
-        Optional<UUID> cluster,
-        List<Resident> members,
-        int protocol,
-        String waitsFor) {
-      this(node, process, stage, cluster, members, protocol, waitsFor, List.of(), false);
-    }
-
     boolean isMember() {
       return !members.isEmpty();
     }

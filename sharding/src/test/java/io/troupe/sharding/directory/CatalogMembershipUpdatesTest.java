@@ -3,7 +3,6 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.MemberStatus;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
@@ -17,6 +16,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.group.ReplicationGroupStatus;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +50,8 @@ final class CatalogMembershipUpdatesTest {
     for (NodeId node : List.of(A, B, C)) {
       state =
           state.with(
-              new NodeRegistration(node, List.of(Role.MRC), "h:1", Optional.empty(), 10, 10));
+              NodeRegistrationFixtures.create(
+                  node, List.of(Role.MRC), "h:1", Optional.empty(), 10, 10));
     }
   }
 
@@ -145,7 +146,8 @@ final class CatalogMembershipUpdatesTest {
     for (NodeId node : List.of(A, B, C)) {
       state =
           state.with(
-              new NodeRegistration(node, List.of(Role.DIR), "h:1", Optional.empty(), 10, 10));
+              NodeRegistrationFixtures.create(
+                  node, List.of(Role.DIR), "h:1", Optional.empty(), 10, 10));
     }
     assertThat(changeDirMembers(new PartitionChange.Add(B))).isInstanceOf(Result.Failed.class);
     assertThat(CatalogMembershipUpdates.reported(state, ReplicationGroupStatus.NONE)).isEmpty();

@@ -16,6 +16,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,7 @@ final class ClusterViewDeltaTrackerTest {
 
   private static RegisteredNode service(long node, boolean online, long freeBytes) {
     return new RegisteredNode(
-        new NodeRegistration(
+        NodeRegistrationFixtures.create(
             new NodeId(new UUID(0, node)),
             List.of(Role.MRC),
             "h:" + node,
@@ -41,7 +42,10 @@ final class ClusterViewDeltaTrackerTest {
             1 << 20,
             freeBytes),
         online,
-        0);
+        0,
+        0,
+        false,
+        false);
   }
 
   private static RegisteredVolume volume(long id, VolumeRecord.State state) {
@@ -155,10 +159,13 @@ final class ClusterViewDeltaTrackerTest {
       NodeRegistration r = service(i, true, 0).record();
       all.add(
           new RegisteredNode(
-              new NodeRegistration(
+              NodeRegistrationFixtures.create(
                   r.node(), r.roles(), r.address(), r.stream(), 10L << 40, (8L << 40) - written),
               true,
-              0));
+              0,
+              0,
+              false,
+              false));
     }
     return all;
   }
@@ -199,8 +206,13 @@ final class ClusterViewDeltaTrackerTest {
                 0,
                 0,
                 Optional.empty(),
-                load),
+                load,
+                0,
+                Optional.empty()),
             true,
-            0));
+            0,
+            0,
+            false,
+            false));
   }
 }

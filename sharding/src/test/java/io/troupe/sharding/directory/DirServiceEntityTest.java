@@ -6,7 +6,6 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -24,6 +23,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.LsmPluginConfig;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
@@ -100,7 +100,7 @@ final class DirServiceEntityTest {
     TestProbe<ClusterViewDelta> probe = kit.createTestProbe(ClusterViewDelta.class);
     directory.tell(
         new DirServiceCommand.Heartbeat(
-            new NodeRegistration(
+            NodeRegistrationFixtures.create(
                 new NodeId(new UUID(0, 1)),
                 List.of(Role.MRC, Role.OSD),
                 "h:1",
@@ -108,7 +108,11 @@ final class DirServiceEntityTest {
                 1_000,
                 10),
             ViewVersion.NONE,
-            probe.ref()));
+            probe.ref(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of()));
     assertThat(probe.receiveMessage(LIMIT).services()).hasSize(1);
   }
 
@@ -120,7 +124,8 @@ final class DirServiceEntityTest {
 
   private TestProbe<Result<RegisteredVolume>> create(String name) {
     TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
-    directory.tell(new DirServiceCommand.CreateVolume(name, POLICY, 1, creator.ref()));
+    directory.tell(
+        new DirServiceCommand.CreateVolume(name, POLICY, 1, 1, creator.ref(), 0, Optional.empty()));
     return creator;
   }
 
@@ -183,7 +188,9 @@ final class DirServiceEntityTest {
   @Test
   void volumeBecomesActiveAfterAllPartitions() {
     TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
-    directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 3, creator.ref()));
+    directory.tell(
+        new DirServiceCommand.CreateVolume(
+            "wide", POLICY, 1, 3, creator.ref(), 0, Optional.empty()));
 
     for (int i = 0; i < 3; i++) {
       assertThat(view().volume("wide").orElseThrow().state())
@@ -221,7 +228,9 @@ final class DirServiceEntityTest {
                 Clock.systemUTC()));
     register();
     TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
-    directory.tell(new DirServiceCommand.CreateVolume("wide", POLICY, 1, 2, creator.ref()));
+    directory.tell(
+        new DirServiceCommand.CreateVolume(
+            "wide", POLICY, 1, 2, creator.ref(), 0, Optional.empty()));
 
     TestConditionPoller.holds("requests", LIMIT, () -> busy.sum() >= 12);
 
@@ -454,7 +463,7 @@ final class DirServiceEntityTest {
       state =
           state
               .with(
-                  new NodeRegistration(
+                  NodeRegistrationFixtures.create(
                       node,
                       List.of(Role.values()),
                       text,
@@ -479,20 +488,23 @@ final class DirServiceEntityTest {
   @Test
   void aRepeatedRequestGetsTheSameVolumeFromTheNextDir() {
     TestProbe<Result<RegisteredVolume>> lost = kit.createTestProbe();
-    directory.tell(new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, lost.ref(), 7));
+    directory.tell(
+        new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, lost.ref(), 7, Optional.empty()));
     VolumeId id = view().volume("v").orElseThrow().id();
     stop();
     start();
 
     TestProbe<Result<RegisteredVolume>> creator = kit.createTestProbe();
-    var again = new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 7);
+    var again =
+        new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 7, Optional.empty());
     directory.tell(again);
     expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
 
     assertThat(creator.receiveMessage(LIMIT).orThrow().id()).isEqualTo(id);
     directory.tell(again);
     assertThat(creator.receiveMessage(LIMIT).orThrow().id()).isEqualTo(id);
-    directory.tell(new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 8));
+    directory.tell(
+        new DirServiceCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 8, Optional.empty()));
     assertThat(creator.receiveMessage(LIMIT))
         .isEqualTo(Result.failed(Errno.EEXIST, "volume v exists"));
   }

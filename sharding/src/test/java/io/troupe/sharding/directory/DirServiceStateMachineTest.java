@@ -19,6 +19,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,7 +43,7 @@ final class DirServiceStateMachineTest {
   private ClusterCatalogState state = ClusterCatalogState.EMPTY;
 
   private static NodeRegistration service(int n, long free, Role... roles) {
-    return new NodeRegistration(
+    return NodeRegistrationFixtures.create(
         new NodeId(new UUID(0, n)),
         List.of(roles),
         "h:" + n,
@@ -53,7 +54,7 @@ final class DirServiceStateMachineTest {
 
   /** The record of a node whose object stream is not listening yet. */
   private static NodeRegistration starting(int n, Role... roles) {
-    return new NodeRegistration(
+    return NodeRegistrationFixtures.create(
         new NodeId(new UUID(0, n)), List.of(roles), "h:" + n, Optional.empty(), 1_000, 10);
   }
 
@@ -94,7 +95,7 @@ final class DirServiceStateMachineTest {
 
   private static NodeRegistration withProtocol(int n, int protocol) {
     NodeRegistration s = service(n, 10, Role.OSD);
-    return new NodeRegistration(
+    return NodeRegistrationFixtures.create(
         s.node(),
         s.roles(),
         s.address(),
@@ -157,7 +158,7 @@ final class DirServiceStateMachineTest {
     for (int n = 1; n <= 3; n++) {
       NodeRegistration s = service(n, 500, Role.OSD, Role.MRC);
       beat(
-          new NodeRegistration(
+          NodeRegistrationFixtures.create(
               s.node(),
               s.roles(),
               s.address(),
@@ -435,7 +436,11 @@ final class DirServiceStateMachineTest {
         s.onlyHere(),
         s.filesOnlyHere(),
         s.damagedObjects(),
-        port);
+        port,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty());
   }
 
   @Test

@@ -13,6 +13,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +44,7 @@ final class ReplicaSetGrowthTest {
       for (int n = 1; n <= osds; n++) {
         Optional<Build> build = Optional.of(new Build("v", ProtocolVersions.NEWEST, Instant.EPOCH));
         NodeRegistration osd =
-            new NodeRegistration(
+            NodeRegistrationFixtures.create(
                 node(n),
                 List.of(Role.OSD),
                 "h" + n + ":1",

@@ -8,6 +8,7 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,7 +30,7 @@ class ReplicaSetPlacementTest {
   }
 
   private static NodeRegistration osd(int n, String host) {
-    return new NodeRegistration(
+    return NodeRegistrationFixtures.create(
         node(n), List.of(Role.OSD), host + ":" + n, Optional.empty(), 1_000, 500);
   }
 
@@ -111,7 +112,9 @@ class ReplicaSetPlacementTest {
     return new ReplicaSet(
         number,
         PartitionRecord.first(
-            IntStream.of(members).mapToObj(ReplicaSetPlacementTest::node).toList()));
+            IntStream.of(members).mapToObj(ReplicaSetPlacementTest::node).toList()),
+        false,
+        List.of());
   }
 
   private static List<NodeRegistration> osdsWithout(int count, int... gone) {
@@ -168,7 +171,7 @@ class ReplicaSetPlacementTest {
   }
 
   private static NodeRegistration osd(int n, long freeBytes) {
-    return new NodeRegistration(
+    return NodeRegistrationFixtures.create(
         node(n), List.of(Role.OSD), "h" + n + ":" + n, Optional.empty(), 1_000, freeBytes);
   }
 
@@ -325,7 +328,7 @@ class ReplicaSetPlacementTest {
       int host = random.nextInt(hosts);
       String zone = zones == 0 ? "" : "z" + host % zones;
       all.add(
-          new NodeRegistration(
+          NodeRegistrationFixtures.create(
               node(n),
               List.of(Role.OSD),
               "h" + host + ":" + n,

@@ -9,6 +9,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +59,7 @@ final class ReplicaSetRebalancingTest {
 
   private void heartbeat(int n) {
     NodeRegistration osd =
-        new NodeRegistration(
+        NodeRegistrationFixtures.create(
             node(n),
             List.of(Role.OSD),
             "h" + n + ":1",

@@ -7,6 +7,7 @@ import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
@@ -38,6 +39,9 @@ final class ServiceRecordComparisonTest {
           Optional.of(1L),
           1,
           1,
+          Optional.empty(),
+          0,
+          0,
           Optional.empty());
 
   /** Differs in every component. */
@@ -90,7 +94,7 @@ final class ServiceRecordComparisonTest {
   }
 
   private static NodeRegistration withOnlyHere(long bytes) {
-    return new NodeRegistration(
+    return NodeRegistrationFixtures.create(
         ONE.node(),
         ONE.roles(),
         ONE.address(),

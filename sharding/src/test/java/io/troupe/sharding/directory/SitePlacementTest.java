@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -22,6 +21,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
@@ -76,7 +76,7 @@ final class SitePlacementTest {
               core.services
                   .heartbeat(
                       state,
-                      new NodeRegistration(
+                      NodeRegistrationFixtures.create(
                           node(n),
                           List.of(Role.OSD, Role.MRC),
                           "h" + n + ":1",

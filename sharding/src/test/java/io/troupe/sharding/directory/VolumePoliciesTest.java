@@ -6,7 +6,6 @@ import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -24,6 +23,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.policy.PolicyStatus;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
@@ -77,7 +77,7 @@ final class VolumePoliciesTest {
               core.services
                   .heartbeat(
                       state,
-                      new NodeRegistration(
+                      NodeRegistrationFixtures.create(
                           node(n),
                           List.of(Role.OSD),
                           "h" + n + ":1",

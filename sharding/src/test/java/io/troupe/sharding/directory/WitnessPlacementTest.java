@@ -9,6 +9,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import java.time.Duration;
 import java.time.Instant;
@@ -180,7 +181,9 @@ final class WitnessPlacementTest {
 
   @Test
   void aSilentDirMemberStaysListedSoThatItCanBeReplaced() {
-    var dir = new NodeRegistration(node(10), List.of(Role.DIR), "h1:10", Optional.empty(), 0, 0);
+    var dir =
+        NodeRegistrationFixtures.create(
+            node(10), List.of(Role.DIR), "h1:10", Optional.empty(), 0, 0);
     ClusterCatalogState listed = state.with(dir);
     PartitionRecord group = PartitionRecord.first(List.of(node(10), node(20), node(30)));
     Instant later = now.plus(Duration.ofDays(31));
@@ -194,7 +197,7 @@ final class WitnessPlacementTest {
     run(10, 20, 30);
     run(10);
     List<NodeId> all = List.of(node(10), node(20), node(30));
-    ReplicaSet before = new ReplicaSet(1, PartitionRecord.first(all));
+    ReplicaSet before = new ReplicaSet(1, PartitionRecord.first(all), false, List.of());
     ReplicaSet recovered = before.keptBy(new PartitionRecord(9, List.of(node(10)), all));
 
     state = core.services.decommission(state, node(30), now).orThrow().orElseThrow();

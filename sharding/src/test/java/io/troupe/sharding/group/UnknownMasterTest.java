@@ -3,7 +3,6 @@ package io.troupe.sharding.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ViewVersion;
@@ -17,6 +16,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.ClusterViewFixtures;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ShardedEntityTypes;
 import java.time.Duration;
@@ -53,7 +53,7 @@ final class UnknownMasterTest {
         new RegisteredVolume(
             PARTITION.volume(), "home", policy, List.of(both), VolumeRecord.State.ACTIVE);
     ClusterViewCache.get(kit.system())
-        .publish(new ClusterView(new ViewVersion(1, 1), List.of(), List.of(volume)));
+        .publish(ClusterViewFixtures.create(new ViewVersion(1, 1), List.of(), List.of(volume)));
   }
 
   @AfterEach

@@ -52,12 +52,20 @@ final class ClusterJoinPolicyTest {
 
   private static PeerProbeResult member(int number, UUID cluster, Resident... others) {
     return new PeerProbeResult.Node(
-        node(number), number, ClusterJoinPhase.JOINS, Optional.of(cluster), List.of(others), 1, "");
+        node(number),
+        number,
+        ClusterJoinPhase.JOINS,
+        Optional.of(cluster),
+        List.of(others),
+        1,
+        "",
+        List.of(),
+        false);
   }
 
   private static PeerProbeResult waiting(int number, ClusterJoinPhase stage) {
     return new PeerProbeResult.Node(
-        node(number), number, stage, Optional.empty(), List.of(), 1, "");
+        node(number), number, stage, Optional.empty(), List.of(), 1, "", List.of(), false);
   }
 
   private static Resident resident(int number, String address) {
@@ -129,7 +137,9 @@ final class ClusterJoinPolicyTest {
             Optional.of(OURS),
             List.of(resident(2, "b:1")),
             ProtocolVersions.NEWEST + 1,
-            ""));
+            "",
+            List.of(),
+            false));
 
     assertThat(a.next(0))
         .isInstanceOfSatisfying(
@@ -175,7 +185,15 @@ final class ClusterJoinPolicyTest {
     a.onProbeResult(
         "localhost:1",
         new PeerProbeResult.Node(
-            SELF, 100, ClusterJoinPhase.LOOKS, Optional.empty(), List.of(), 1, ""));
+            SELF,
+            100,
+            ClusterJoinPhase.LOOKS,
+            Optional.empty(),
+            List.of(),
+            1,
+            "",
+            List.of(),
+            false));
 
     assertThat(a.addresses()).containsExactly("b:1");
   }

@@ -48,7 +48,15 @@ final class ClusterJoinerTest {
             .resolve();
     NodeId node = new NodeId(UUID.randomUUID());
     return ClusterMemberLifecycle.start(
-        new ClusterJoinSettings("127.0.0.1", 0, node, Set.of(Role.OSD), seeds, List.of(), config),
+        new ClusterJoinSettings(
+            "127.0.0.1",
+            0,
+            node,
+            Set.of(Role.OSD),
+            seeds,
+            List.of(),
+            ClusterIdentityStore.NONE,
+            config),
         TlsContext.NONE,
         limit,
         created::complete);

@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.NodeRegistrationFixtures;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -177,7 +177,12 @@ final class ClusterSim
             List.of(partition),
             VolumeRecord.State.ACTIVE);
     return new ClusterView(
-        ViewVersion.NONE, services(), List.of(volume), Optional.empty(), settings.protocol());
+        ViewVersion.NONE,
+        services(),
+        List.of(volume),
+        Optional.empty(),
+        settings.protocol(),
+        List.of());
   }
 
   /** Only the scans of snapshots look for OSDs in the view. */
@@ -186,14 +191,14 @@ final class ClusterSim
         .filter(osd -> !osd.isSet())
         .map(
             osd ->
-                new NodeRegistration(
+                NodeRegistrationFixtures.create(
                     osd.node(),
                     List.of(Role.OSD),
                     "simulated",
                     Optional.empty(),
                     1L << 30,
                     1L << 30))
-        .map(osd -> new RegisteredNode(osd, true, 0, 0))
+        .map(osd -> new RegisteredNode(osd, true, 0, 0, false, false))
         .toList();
   }
 

@@ -11,7 +11,7 @@ import io.troupe.gateway.data.FlushSafetyRules;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimReplicaSet;
@@ -145,12 +145,13 @@ final class FlushSim {
               SimClusterWithRealOsds.FILE.volume(),
               cluster,
               new MetadataRpcClient(cluster, retry, cluster.durability),
-              new StripedIo(new ThrottledObjectIo(cluster, retry)),
+              new StripedIo(ThrottledObjectIoFixtures.create(cluster, retry)),
               retry,
               SESSION,
               sim,
               rules,
-              new WriteMemoryBudget(memory, timeout, sim));
+              new WriteMemoryBudget(memory, timeout, sim),
+              DelegationClientOptions.random());
       fs.quiesce().exempt(); // the model of the MRC coordinates no snapshots
       open();
     }

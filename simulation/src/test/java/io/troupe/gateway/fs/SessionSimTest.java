@@ -354,7 +354,14 @@ final class SessionSimTest {
           if (rule == Rule.RESERVE_UNTIL_REPORTED && c.reportedEpoch() != l.epoch()) {
             faulty.cluster.mrc.ask(
                 new VolumeCommand.RenewSession(
-                    c.id(), c.session(), c.host(), List.of(), l.epoch(), SimActorRefs.to(r -> {})));
+                    c.id(),
+                    c.session(),
+                    c.host(),
+                    List.of(),
+                    l.epoch(),
+                    SimActorRefs.to(r -> {}),
+                    0,
+                    ""));
           }
           return new SessionLease(
               l.incarnation(),
@@ -369,6 +376,8 @@ final class SessionSimTest {
         c.host(),
         c.verify(),
         c.reportedEpoch(),
-        SimActorRefs.to(reply -> c.replyTo().tell(reply.map(falsify))));
+        SimActorRefs.to(reply -> c.replyTo().tell(reply.map(falsify))),
+        0,
+        "");
   }
 }

@@ -44,7 +44,12 @@ final class SimClusterWithRealOsds extends FakeSingleFileCluster {
 
   private static final ClusterView VIEW =
       new ClusterView(
-          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
+          ViewVersion.NONE,
+          List.of(),
+          List.of(),
+          Optional.empty(),
+          ProtocolVersions.NEWEST,
+          List.of());
 
   static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), INODE);
 

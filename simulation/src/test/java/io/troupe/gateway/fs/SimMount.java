@@ -11,7 +11,7 @@ import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
@@ -117,7 +117,7 @@ final class SimMount implements OuterCache {
     Client() {
       ClusterSimSettings settings = cluster.settings;
       RetryExecutor retry =
-          new RetryExecutor(ports, settings.dataTimeout(), settings.slowOsdTimeout());
+          new RetryExecutor(ports, settings.dataTimeout(), settings.slowOsdTimeout(), false);
       MetadataRpcClient mrc =
           new MetadataRpcClient(
               ports,
@@ -128,7 +128,7 @@ final class SimMount implements OuterCache {
               VOLUME,
               ports,
               mrc.of(VOLUME),
-              new StripedIo(new ThrottledObjectIo(ports.batchingIo(), retry)),
+              new StripedIo(ThrottledObjectIoFixtures.create(ports.batchingIo(), retry)),
               retry,
               session,
               events,

@@ -8,6 +8,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -52,7 +53,7 @@ final class BacklogRefusalChecker {
     return new VolumeCommand.Once(
         attempt,
         new VolumeCommand.HandOver(
-            c.holder(), c.first(), c.changes(), c.opens(), c.session(), checked));
+            c.holder(), c.first(), c.changes(), c.opens(), c.session(), checked, Optional.empty()));
   }
 
   private void check(VolumeCommand.HandOver c, WriteBackBatchAck taken) {

@@ -52,7 +52,12 @@ final class SimCachingMount extends StubClusterRpcClient
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final ClusterView VIEW =
       new ClusterView(
-          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
+          ViewVersion.NONE,
+          List.of(),
+          List.of(),
+          Optional.empty(),
+          ProtocolVersions.NEWEST,
+          List.of());
 
   private final SimTimer events;
   private final SimMrc server;

@@ -38,7 +38,7 @@ import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
-import io.troupe.gateway.io.ThrottledObjectIo;
+import io.troupe.gateway.io.ThrottledObjectIoFixtures;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import java.lang.foreign.MemorySegment;
@@ -75,7 +75,12 @@ final class SmallFileRequestCountTest {
           1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final ClusterView VIEW =
       new ClusterView(
-          ViewVersion.NONE, List.of(), List.of(), Optional.empty(), ProtocolVersions.NEWEST);
+          ViewVersion.NONE,
+          List.of(),
+          List.of(),
+          Optional.empty(),
+          ProtocolVersions.NEWEST,
+          List.of());
 
   private final SimTimer events = new SimTimer(new SplittableRandom(1));
   private final SimMrc server =
@@ -107,7 +112,8 @@ final class SmallFileRequestCountTest {
               this,
               new MetadataRpcClient(this, retry, MetadataDurability.INTERVAL),
               new StripedIo(
-                  new ThrottledObjectIo(new BatchingObjectIo(this, () -> true, events), retry)),
+                  ThrottledObjectIoFixtures.create(
+                      new BatchingObjectIo(this, () -> true, events), retry)),
               retry,
               SimActorRefs.session(name, event -> events.within(1, () -> onSessionEvent(event))),
               events,
@@ -145,7 +151,7 @@ final class SmallFileRequestCountTest {
       syncs++;
       ((ReplicaCommand.Sync) command.apply(SimActorRefs.to(answer::complete)))
           .replyTo()
-          .tell(Result.ok(new DataSyncReply(1, 1)));
+          .tell(Result.ok(new DataSyncReply(1, 1, false)));
       return answer;
     }
 
@@ -155,7 +161,8 @@ final class SmallFileRequestCountTest {
       frames++;
       CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
       events.within(
-          1, () -> answer.complete(Result.ok(new ObjectIoResult(execute(request, memory), 1))));
+          1,
+          () -> answer.complete(Result.ok(new ObjectIoResult(execute(request, memory), 1, 0, 0))));
       return answer;
     }
 

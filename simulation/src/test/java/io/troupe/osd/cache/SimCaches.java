@@ -9,7 +9,7 @@ import io.troupe.actors.cache.VersionList;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.NodeRegistrationFixtures;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteDistances;
@@ -92,10 +92,13 @@ public final class SimCaches {
       NodeId node = new NodeId(new UUID(7, i));
       services.add(
           new RegisteredNode(
-              new NodeRegistration(
+              NodeRegistrationFixtures.create(
                   node, List.of(Role.OSD), "simulated", Optional.empty(), SIZE_BYTES, SIZE_BYTES),
               true,
-              0));
+              0,
+              0,
+              false,
+              false));
       labels.add(
           new NodePolicies(
               node,
@@ -105,7 +108,12 @@ public final class SimCaches {
     }
     this.view =
         new ClusterView(
-            without.version(), services, without.volumes(), without.keepers(), without.protocol());
+            without.version(),
+            services,
+            without.volumes(),
+            without.keepers(),
+            without.protocol(),
+            List.of());
     this.policies = ClusterPolicies.NONE.withNodes(labels);
     machines.values().forEach(Machine::start);
   }

@@ -167,7 +167,8 @@ final class SimReplicaSetMachines {
       List<Member> others = new ArrayList<>(VOTERS);
       for (Machine m : all) {
         if (!m.node.equals(self)) {
-          others.add(new Member(m.node, m.votes && count, m.isReachable, m.isStaying, m.isLost));
+          others.add(
+              new Member(m.node, m.votes && count, m.isReachable, m.isStaying, m.isLost, false));
         }
       }
       return others;

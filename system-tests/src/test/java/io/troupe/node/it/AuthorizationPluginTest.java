@@ -24,6 +24,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -131,7 +133,8 @@ final class AuthorizationPluginTest {
                         FileTime.of(Instant.now()),
                         directory.inode(),
                         Name.of(name),
-                        fixture.file("/batch/" + name).inode()))
+                        fixture.file("/batch/" + name).inode(),
+                        OptionalInt.empty()))
             .toList();
 
     try (RawProtocolClient client = new RawProtocolClient(fixture.cluster.head(), key)) {
@@ -164,7 +167,7 @@ final class AuthorizationPluginTest {
                 new VolumeCommand.Once(
                     attempt,
                     new VolumeCommand.HandOver(
-                        7, first, changes, List.of(), client.newSession(), r)))
+                        7, first, changes, List.of(), client.newSession(), r, Optional.empty())))
         .orThrow();
   }
 

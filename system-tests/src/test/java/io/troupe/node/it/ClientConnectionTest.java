@@ -54,7 +54,11 @@ final class ClientConnectionTest {
   private NodeRuntime node(Config config) throws IOException, InterruptedException {
     return NodeRuntime.start(
         new NodeOptions(
-            Set.of(Role.DIR, Role.MRC, Role.OSD), dir.resolve("data"), List.of(), config));
+            Set.of(Role.DIR, Role.MRC, Role.OSD),
+            dir.resolve("data"),
+            List.of(),
+            config,
+            Optional.empty()));
   }
 
   private static <T> T get(CompletionStage<T> stage) throws Exception {

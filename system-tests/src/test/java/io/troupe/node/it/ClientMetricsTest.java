@@ -80,7 +80,8 @@ final class ClientMetricsTest {
                 endpoint),
             ConfigFactory.empty());
     try (NodeRuntime node =
-        NodeRuntime.start(new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config))) {
+        NodeRuntime.start(
+            new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config, Optional.empty()))) {
       assertThat(count("mkdir", "ok")).isZero();
       node.makeVolumeIfMissing("home");
       try (TroupeVolume volume = await(node.client().openVolume("home"))) {

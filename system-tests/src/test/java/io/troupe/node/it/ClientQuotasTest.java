@@ -49,7 +49,8 @@ final class ClientQuotasTest {
             Map.of("troupe.node.port", "0", "troupe.security", "none"),
             ConfigFactory.empty());
     try (NodeRuntime node =
-        NodeRuntime.start(new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config))) {
+        NodeRuntime.start(
+            new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config, Optional.empty()))) {
       node.makeVolumeIfMissing("home");
       try (VolumeFileSystem fs = node.client().openFileSystem("home").toCompletableFuture().get()) {
         long limited = await(fs.makeDirectory(ROOT, Name.of("q"), 0755, Caller.ROOT)).inode();

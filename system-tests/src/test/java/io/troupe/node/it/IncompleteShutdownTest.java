@@ -40,7 +40,9 @@ final class IncompleteShutdownTest {
                 "troupe.node.port",
                 Integer.toString(address.getPort())),
             ConfigFactory.empty());
-    NodeRuntime node = NodeRuntime.start(new NodeOptions(Set.of(Role.DIR), dir, List.of(), config));
+    NodeRuntime node =
+        NodeRuntime.start(
+            new NodeOptions(Set.of(Role.DIR), dir, List.of(), config, Optional.empty()));
 
     try (var _ = new ShutdownBlocker(node)) {
       node.close();

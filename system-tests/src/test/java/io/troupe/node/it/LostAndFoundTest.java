@@ -70,7 +70,13 @@ final class LostAndFoundTest {
                             new VolumeCommand.Once(
                                 attempt,
                                 new VolumeCommand.HandOver(
-                                    7, 1, List.of(make), List.of(), client.newSession(), r)))
+                                    7,
+                                    1,
+                                    List.of(make),
+                                    List.of(),
+                                    client.newSession(),
+                                    r,
+                                    Optional.empty())))
                     instanceof Result.Ok<WriteBackBatchAck>(WriteBackBatchAck ack)
                 && ack.isSetAside());
     return reserved.first();

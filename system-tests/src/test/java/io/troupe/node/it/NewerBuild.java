@@ -93,7 +93,9 @@ final class NewerBuild {
                       context.getLog().info("event=new-message motto={}", c.motto());
                       return heartbeat(
                           state,
-                          new DirServiceCommand.Heartbeat(c.service(), c.known(), c.replyTo()));
+                          new DirServiceCommand.Heartbeat(
+                              c.service(), c.known(), c.replyTo(), Optional.empty(),
+                              Optional.empty(), Optional.empty(), List.of()));
                     })
         """);
     b.patch(

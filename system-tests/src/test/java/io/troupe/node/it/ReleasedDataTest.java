@@ -101,7 +101,7 @@ final class ReleasedDataTest {
     keys.put("troupe.tls.local-nodes", data.resolve("local-nodes").toString());
     keys.put("troupe.directory.replicas", seeds.isEmpty() ? "1" : "3");
     Config config = ConfigurationLoader.load(Optional.empty(), keys, ConfigFactory.empty());
-    return NodeRuntime.start(new NodeOptions(roles, data, seeds, config));
+    return NodeRuntime.start(new NodeOptions(roles, data, seeds, config, Optional.empty()));
   }
 
   private static void assertIntact(NodeRuntime node) throws Exception {

@@ -196,7 +196,9 @@ final class UntrustedClientAccessTest {
                   parsed.rights(),
                   parsed.view(),
                   parsed.expiresAt(),
-                  parsed.osds())
+                  parsed.osds(),
+                  1,
+                  0)
               .signed(new byte[32]);
 
       assertThat(

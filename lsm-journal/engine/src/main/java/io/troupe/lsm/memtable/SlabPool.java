@@ -33,16 +33,7 @@ public final class SlabPool {
   private final Deque<MemorySegment> spare = new ArrayDeque<>();
 
   /**
-   * Creates a pool without a memory limit.
-   *
-   * @param memtableBytes size at which memtables are frozen; about this much memory is pooled
-   */
-  public SlabPool(long memtableBytes) {
-    this(memtableBytes, LsmNativeMemoryBudget.unlimited());
-  }
-
-  /**
-   * Like {@link #SlabPool(long)}, with a budget.
+   * Creates a pool.
    *
    * @param memory charged for both used and pooled slabs
    */

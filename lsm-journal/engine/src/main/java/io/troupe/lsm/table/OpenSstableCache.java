@@ -40,10 +40,6 @@ public final class OpenSstableCache {
       new ArrayBlockingQueue<>(MAX_IDLE_CODECS);
   private boolean closed;
 
-  public OpenSstableCache(Disk disk, BlockCache cache, int maxOpen) {
-    this(disk, cache, maxOpen, LsmNativeMemoryBudget.unlimited());
-  }
-
   /**
    * Creates a cache.
    *

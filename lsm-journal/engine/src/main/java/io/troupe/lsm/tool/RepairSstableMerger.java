@@ -6,6 +6,7 @@ import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.ForwardingCursor;
 import io.troupe.lsm.entry.MergeCursor;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import io.troupe.lsm.range.FragmentedRangeTombstones;
 import io.troupe.lsm.table.BlockCache;
 import io.troupe.lsm.table.OpenSstableCache;
@@ -33,7 +34,10 @@ final class RepairSstableMerger implements AutoCloseable {
   RepairSstableMerger(Disk disk) {
     this.cache =
         new OpenSstableCache(
-            disk, new BlockCache(CACHE_BYTES), SstableDefaultSettings.MAX_OPEN_TABLES);
+            disk,
+            new BlockCache(CACHE_BYTES),
+            SstableDefaultSettings.MAX_OPEN_TABLES,
+            LsmNativeMemoryBudget.unlimited());
   }
 
   /**

@@ -6,6 +6,7 @@ import io.troupe.lsm.disk.Disk;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.LsmEntryType;
 import io.troupe.lsm.entry.MergeCursor;
+import io.troupe.lsm.memory.LsmNativeMemoryBudget;
 import io.troupe.lsm.memtable.Memtable;
 import io.troupe.lsm.memtable.SkipList;
 import io.troupe.lsm.memtable.SlabPool;
@@ -29,7 +30,7 @@ final class WalToTableConverter {
 
   private final StoreRepairPlan.LogConversion log;
   private final RepairSstableFactory tables;
-  private final SlabPool slabs = new SlabPool(MEMTABLE_BYTES);
+  private final SlabPool slabs = new SlabPool(MEMTABLE_BYTES, LsmNativeMemoryBudget.unlimited());
   private LsmTreeVersion version;
   private Memtable memtable;
 

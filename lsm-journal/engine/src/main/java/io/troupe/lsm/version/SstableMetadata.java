@@ -30,31 +30,6 @@ public record SstableMetadata(
     byte[] largest,
     boolean openEnd) {
 
-  /** Describes a table without range tombstones. */
-  public SstableMetadata(
-      long number,
-      int index,
-      long bytes,
-      long entries,
-      long tombstones,
-      long lowestSequence,
-      long highestSequence,
-      byte[] smallest,
-      byte[] largest) {
-    this(
-        number,
-        index,
-        bytes,
-        entries,
-        tombstones,
-        0,
-        lowestSequence,
-        highestSequence,
-        smallest,
-        largest,
-        false);
-  }
-
   /** Whether the table's whole key range lies below the key. */
   public boolean endsBefore(byte[] key) {
     return endsBefore(key, key.length);

@@ -228,7 +228,7 @@ class CompactionPickerTest {
     return new VersionEdit.Added(
         level,
         new SstableMetadata(
-            files++, 0, bytes, 100, tombstones, 1, 9, bytes(smallest), bytes(largest)));
+            files++, 0, bytes, 100, tombstones, 0, 1, 9, bytes(smallest), bytes(largest), false));
   }
 
   private static LsmTreeVersion version(VersionEdit.Added... added) {

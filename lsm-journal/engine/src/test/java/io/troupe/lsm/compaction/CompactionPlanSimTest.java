@@ -181,10 +181,12 @@ class CompactionPlanSimTest {
         (long) contents.size() * ENTRY_BYTES,
         contents.size(),
         contents.values().stream().filter(at -> at < 0).count(),
+        0,
         1,
         highest,
         key(contents.firstKey()),
-        key(contents.lastKey()));
+        key(contents.lastKey()),
+        false);
   }
 
   /** Looks up a key as a reader would: the first level that contains it wins. */

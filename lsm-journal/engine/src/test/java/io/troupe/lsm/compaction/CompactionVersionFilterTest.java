@@ -156,7 +156,17 @@ class CompactionVersionFilterTest {
     if (!deep.isEmpty()) {
       var table =
           new SstableMetadata(
-              1, 0, 1, 1, 0, 1, 19, key(deep.getFirst().key()), key(deep.getLast().key()));
+              1,
+              0,
+              1,
+              1,
+              0,
+              0,
+              1,
+              19,
+              key(deep.getFirst().key()),
+              key(deep.getLast().key()),
+              false);
       version =
           version.apply(
               new VersionEdit(

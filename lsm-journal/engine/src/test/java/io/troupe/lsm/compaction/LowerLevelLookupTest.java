@@ -54,7 +54,7 @@ class LowerLevelLookupTest {
 
   /** Creates a checker over a single table with a single key. */
   private static LowerLevelKeyProbe deeper(int level, int below, boolean has) {
-    var table = new SstableMetadata(1, 0, 100, 1, 0, 1, 9, KEY, KEY);
+    var table = new SstableMetadata(1, 0, 100, 1, 0, 0, 1, 9, KEY, KEY, false);
     LsmTreeVersion version =
         LsmTreeVersion.empty()
             .apply(

@@ -31,7 +31,7 @@ class SkipListTest {
   @Property(tries = 300)
   void ordersVersionsAsASortedMapDoes(@ForAll long seed) throws IOException {
     var random = new Random(seed);
-    var memtable = new Memtable(0, new SlabPool(random.nextInt(1 << 16)));
+    var memtable = new Memtable(0, SlabPoolFixtures.create(random.nextInt(1 << 16)));
     NavigableMap<Version, TypedValue> map =
         new TreeMap<>(
             (a, b) -> InternalKeyOrder.compare(a.key(), a.sequence(), b.key(), b.sequence()));
@@ -114,7 +114,7 @@ class SkipListTest {
    * thread inserts keys with ascending sequence numbers.
    */
   private static void readWhileWriting(IntFunction<byte[]> keys, ThrowingConsumer<SkipList> read) {
-    var memtable = new Memtable(0, new SlabPool(0));
+    var memtable = new Memtable(0, SlabPoolFixtures.create(0));
     memtable.retain();
     put(memtable, EXISTING, 1, LsmEntryType.PUT, new byte[0]);
     SkipList list = Objects.requireNonNull(memtable.list(0));
@@ -137,7 +137,7 @@ class SkipListTest {
 
   @Test
   void recyclesSlabsAfterLastRelease() {
-    var pool = new SlabPool(1 << 20);
+    var pool = SlabPoolFixtures.create(1 << 20);
     var memtable = new Memtable(0, pool);
     assertThat(memtable.bytes()).isZero();
     for (int i = 0; i < 1_000; i++) {

@@ -36,7 +36,7 @@ class SstableReaderTest {
     var disk = new SimLsmDisk(seed, 1L << 30);
     SstableMetadata meta = write(disk, entries, 256 << random.nextInt(6), compression);
     var blocks = new BlockCache(random.nextBoolean() ? 0 : random.nextInt(120_000));
-    var tables = new OpenSstableCache(disk, blocks, 1);
+    var tables = OpenSstableCacheFixtures.create(disk, blocks, 1);
 
     assertThat(meta.entries()).isEqualTo(entries.size());
     assertThat(meta.bytes()).isEqualTo(disk.bytes(SstableFormat.fileName(NUMBER)).length);
@@ -79,7 +79,7 @@ class SstableReaderTest {
     var disk = new SimLsmDisk(1, 1L << 30);
     write(disk, entries, 1024, Compression.LZ4);
     var blocks = new BlockCache(1 << 20);
-    var tables = new OpenSstableCache(disk, blocks, 4);
+    var tables = OpenSstableCacheFixtures.create(disk, blocks, 4);
 
     try (CloseableTable table = new CloseableTable(SstableReader.open(disk, NUMBER, tables))) {
       assertThat(table.sstableReader().fence().parts()).isBetween(3, 200);
@@ -136,7 +136,8 @@ class SstableReaderTest {
     for (int at = 0; at < size; at++) {
       disk.corrupt(name, at);
       var tables =
-          new OpenSstableCache(disk, new BlockCache(random.nextBoolean() ? 0 : 100_000), 2);
+          OpenSstableCacheFixtures.create(
+              disk, new BlockCache(random.nextBoolean() ? 0 : 100_000), 2);
       int flipped = at;
       assertThatThrownBy(() -> tables.verify(NUMBER))
           .as("offset %s", at)
@@ -149,7 +150,7 @@ class SstableReaderTest {
       tables.close();
       disk.corrupt(name, at);
     }
-    new OpenSstableCache(disk, new BlockCache(0), 2).verify(NUMBER);
+    OpenSstableCacheFixtures.create(disk, new BlockCache(0), 2).verify(NUMBER);
   }
 
   @Test
@@ -163,7 +164,8 @@ class SstableReaderTest {
     String name = SstableFormat.fileName(NUMBER);
     disk.corrupt(name, disk.bytes(name).length - SstableFormat.FOOTER_BYTES + 7);
 
-    assertThatThrownBy(() -> new OpenSstableCache(disk, new BlockCache(0), 2).verify(NUMBER))
+    assertThatThrownBy(
+            () -> OpenSstableCacheFixtures.create(disk, new BlockCache(0), 2).verify(NUMBER))
         .isInstanceOf(CorruptionException.class)
         .hasMessageContaining("format version 19, but this release reads only version 3");
   }
@@ -178,7 +180,7 @@ class SstableReaderTest {
       writer.addRange(new byte[] {2}, new byte[] {3}, 8);
       meta = writer.finish();
     }
-    var tables = new OpenSstableCache(disk, new BlockCache(1 << 16), 2);
+    var tables = OpenSstableCacheFixtures.create(disk, new BlockCache(1 << 16), 2);
 
     List<RangeTombstone> ranges = tables.ranges(NUMBER).all();
     assertThat(ranges).extracting(RangeTombstone::sequence).containsExactly(8L, 12L);
@@ -205,7 +207,7 @@ class SstableReaderTest {
       writer.addRange(new byte[] {5}, new byte[] {9}, 12);
       meta = writer.finish();
     }
-    var tables = new OpenSstableCache(disk, new BlockCache(1 << 16), 2);
+    var tables = OpenSstableCacheFixtures.create(disk, new BlockCache(1 << 16), 2);
 
     assertThat(meta.entries()).isZero();
     assertThat(meta.smallest()).containsExactly(5);

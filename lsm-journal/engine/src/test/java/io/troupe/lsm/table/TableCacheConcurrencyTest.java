@@ -41,7 +41,7 @@ class TableCacheConcurrencyTest {
     for (int table = 1; table <= TABLES; table++) {
       write(disk, table);
     }
-    var tables = new OpenSstableCache(counted(disk), new BlockCache(0), MAX_OPEN);
+    var tables = OpenSstableCacheFixtures.create(counted(disk), new BlockCache(0), MAX_OPEN);
     try (ExecutorService pool = Executors.newFixedThreadPool(THREADS)) {
       List<Future<?>> done = new ArrayList<>();
       for (int thread = 0; thread < THREADS; thread++) {
@@ -84,7 +84,7 @@ class TableCacheConcurrencyTest {
               }
               return call(() -> method.invoke(disk, arguments));
             });
-    var tables = new OpenSstableCache(held, new BlockCache(0), MAX_OPEN);
+    var tables = OpenSstableCacheFixtures.create(held, new BlockCache(0), MAX_OPEN);
     try (ExecutorService pool = Executors.newFixedThreadPool(2)) {
       Future<Boolean> first = pool.submit(() -> has(tables, 1));
       opens.await();

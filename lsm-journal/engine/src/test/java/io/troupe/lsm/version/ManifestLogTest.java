@@ -76,7 +76,8 @@ class ManifestLogTest {
 
   /** Writes three edits and returns the offsets of the second and third. */
   private int[] write() throws IOException {
-    var table = new SstableMetadata(6, 0, 100, 10, 3, 11, 17, new byte[] {1, 2}, new byte[4096]);
+    var table =
+        new SstableMetadata(6, 0, 100, 10, 3, 0, 11, 17, new byte[] {1, 2}, new byte[4096], false);
     var first = LsmTreeVersion.empty().asEdit();
     var second =
         new VersionEdit(

@@ -101,9 +101,9 @@ public final class ReplicationGroupMember implements AutoCloseable {
             loaded.applied().index());
     this.check = new LogEntryValidator(settings.ranges());
     this.logEntryCache = new LogEntryCache(settings.cacheBytes());
-    this.persistCommitter = new SerialBatchCommitter(store, thread);
-    this.applyCommitter = new SerialBatchCommitter(store, thread);
-    this.trimCommitter = new SerialBatchCommitter(store, thread);
+    this.persistCommitter = new SerialBatchCommitter(store, thread, () -> false);
+    this.applyCommitter = new SerialBatchCommitter(store, thread, () -> false);
+    this.trimCommitter = new SerialBatchCommitter(store, thread, () -> false);
     this.lowSpaceAdmission = new LowSpaceAdmission(store, core);
     this.stagingCommitter = new SerialBatchCommitter(store, thread, this::snapshotMayUseReserve);
     this.persist =

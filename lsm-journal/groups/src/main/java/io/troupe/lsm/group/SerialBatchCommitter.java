@@ -26,10 +26,6 @@ final class SerialBatchCommitter {
   private boolean inFlight;
   private CompletionStage<Long> last = CompletableFuture.completedStage(0L);
 
-  SerialBatchCommitter(ReplicationGroupBackingStore store, GroupMemberExecutor thread) {
-    this(store, thread, () -> false);
-  }
-
   /**
    * Creates an idle committer.
    *

@@ -64,7 +64,8 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
             EnumSet.allOf(Role.class),
             data == null ? defaultData() : data,
             List.of(),
-            CommonOptions.of(parent).load(overrides));
+            CommonOptions.of(parent).load(overrides),
+            Optional.empty());
     SettingsSection.MOUNT.check(options.config());
     FuseMount.check(mount);
     ForegroundNode.run(

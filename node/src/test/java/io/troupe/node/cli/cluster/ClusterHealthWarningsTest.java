@@ -9,6 +9,7 @@ import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ReplicaSet;
@@ -20,6 +21,10 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.ClusterViewFixtures;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
+import io.troupe.node.ReplicaSetFixtures;
 import io.troupe.node.cli.output.JsonOutput;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,8 +43,8 @@ class ClusterHealthWarningsTest {
   }
 
   private static RegisteredNode service(int number, boolean online, long free) {
-    return new RegisteredNode(
-        new NodeRegistration(
+    return RegisteredNodeFixtures.create(
+        NodeRegistrationFixtures.create(
             node(number), List.of(Role.MRC), "h:" + number, Optional.empty(), 1_000, free),
         online,
         0);
@@ -63,7 +68,8 @@ class ClusterHealthWarningsTest {
             partitions,
             state);
     return ClusterHealthWarnings.of(
-        new ClusterView(new ViewVersion(1, 1), services, List.of(volume)), List.of(served));
+        ClusterViewFixtures.create(new ViewVersion(1, 1), services, List.of(volume)),
+        List.of(served));
   }
 
   @Test
@@ -129,12 +135,18 @@ class ClusterHealthWarningsTest {
             Optional.empty(),
             Optional.empty(),
             3,
-            0);
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty());
 
     assertThat(
             ClusterHealthWarnings.of(
-                new ClusterView(
-                    new ViewVersion(1, 1), List.of(new RegisteredNode(osd, true, 0)), List.of()),
+                ClusterViewFixtures.create(
+                    new ViewVersion(1, 1),
+                    List.of(RegisteredNodeFixtures.create(osd, true, 0)),
+                    List.of()),
                 List.of()))
         .singleElement()
         .satisfies(c -> assertThat(c).startsWith("3 damaged objects are on node h:1"));
@@ -146,8 +158,9 @@ class ClusterHealthWarningsTest {
     PartitionRecord kept = PartitionRecord.first(List.of(node(1), node(2), node(3)));
     NodeRegistration r = service(3, false, 500).record();
     RegisteredNode decommissioned =
-        new RegisteredNode(
-            new NodeRegistration(r.node(), List.of(), r.address(), Optional.empty(), 0, 0),
+        RegisteredNodeFixtures.create(
+            NodeRegistrationFixtures.create(
+                r.node(), List.of(), r.address(), Optional.empty(), 0, 0),
             false,
             0);
     ClusterView view =
@@ -155,7 +168,9 @@ class ClusterHealthWarningsTest {
             new ViewVersion(1, 1),
             List.of(service(1, true, 500), service(2, true, 500), decommissioned),
             List.of(),
-            Optional.of(kept));
+            Optional.of(kept),
+            ProtocolVersions.FIRST,
+            List.of());
 
     assertThat(ClusterHealthWarnings.of(view, List.of()))
         .containsExactly(
@@ -171,13 +186,13 @@ class ClusterHealthWarningsTest {
 
     assertThat(
             concerns(
-                List.of(new RegisteredNode(r, true, 0, -90)),
+                List.of(new RegisteredNode(r, true, 0, -90, false, false)),
                 List.of(PartitionRecord.first(List.of(node(1))))))
         .containsExactly("the clock of node h:1 is 90 s behind: run NTP on all nodes");
   }
 
   private static RegisteredNode osd(int number, String host, String zone) {
-    return new RegisteredNode(
+    return RegisteredNodeFixtures.create(
         new NodeRegistration(
             node(number),
             List.of(Role.OSD),
@@ -187,7 +202,14 @@ class ClusterHealthWarningsTest {
             500,
             Optional.empty(),
             zone,
-            Optional.of(0L)),
+            Optional.of(0L),
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty()),
         true,
         0);
   }
@@ -205,7 +227,7 @@ class ClusterHealthWarningsTest {
   @Test
   void reportsImpactOfNextFailureAndBackfillTime() {
     List<NodeId> three = List.of(node(1), node(2), node(3));
-    ReplicaSet set = new ReplicaSet(1, PartitionRecord.first(three));
+    ReplicaSet set = ReplicaSetFixtures.create(1, PartitionRecord.first(three));
     List<RegisteredNode> osds = List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", ""));
 
     assertThat(of(osds, set, masterReport(1, 1, new MemberStatus(node(3), true, 100)))).isEmpty();
@@ -251,7 +273,7 @@ class ClusterHealthWarningsTest {
             new MemberStatus(node(3), true, third));
     return of(
         List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", "")),
-        new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
+        ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
         new PartitionStatus(ReplicaSet.log(1), node(1), 1, 1, members));
   }
 
@@ -271,9 +293,9 @@ class ClusterHealthWarningsTest {
             Optional.empty(),
             2,
             List.of(
-                new ReplicaSet(1, three),
-                new ReplicaSet(2, three),
-                new ReplicaSet(3, three, true)));
+                ReplicaSetFixtures.create(1, three),
+                ReplicaSetFixtures.create(2, three),
+                new ReplicaSet(3, three, true, List.of())));
     ReplicaSetHealth all = ReplicaSetHealth.of(view, List.of(counted(1, 700), counted(2, 42)));
     ReplicaSetHealth some = ReplicaSetHealth.of(view, List.of(counted(1, 700)));
 
@@ -292,8 +314,8 @@ class ClusterHealthWarningsTest {
             osd(1, "a", ""),
             osd(2, "b", ""),
             osd(3, "c", ""),
-            new RegisteredNode(osd(4, "d", "").record(), false, 0));
-    ClusterView view = new ClusterView(new ViewVersion(1, 1), osds, List.of());
+            RegisteredNodeFixtures.create(osd(4, "d", "").record(), false, 0));
+    ClusterView view = ClusterViewFixtures.create(new ViewVersion(1, 1), osds, List.of());
     List<MemberStatus> complete = counted(1, 0).members();
 
     assertThat(view.endangers(complete)).isFalse();
@@ -330,20 +352,21 @@ class ClusterHealthWarningsTest {
                 osd(1, "a", ""),
                 osd(2, "b", ""),
                 osd(3, "c", ""),
-                new RegisteredNode(offline, false, 0)),
+                RegisteredNodeFixtures.create(offline, false, 0)),
             List.of(),
             Optional.empty(),
             2,
             List.of(
-                new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2)))),
-                new ReplicaSet(2, other)))
+                ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2)))),
+                ReplicaSetFixtures.create(2, other)))
         .endangers(counted(1, 0).members().subList(0, 2));
   }
 
   /** Three voters do not imply three complete replicas. */
   @Test
   void setWithOneCompleteReplicaIsAtRisk() {
-    ReplicaSet set = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+    ReplicaSet set =
+        ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
     PartitionStatus backfilling =
         new PartitionStatus(
             ReplicaSet.log(1),
@@ -372,8 +395,9 @@ class ClusterHealthWarningsTest {
             Optional.empty(),
             2,
             List.of(
-                new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
-                new ReplicaSet(2, PartitionRecord.first(List.of(node(1), node(2))))));
+                ReplicaSetFixtures.create(
+                    1, PartitionRecord.first(List.of(node(1), node(2), node(3)))),
+                ReplicaSetFixtures.create(2, PartitionRecord.first(List.of(node(1), node(2))))));
 
     assertThat(
             ClusterHealthWarnings.of(
@@ -389,7 +413,8 @@ class ClusterHealthWarningsTest {
   void backfillEstimateIncludesQueuedSets() {
     List<ReplicaSet> sets = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
-      sets.add(new ReplicaSet(i, PartitionRecord.first(List.of(node(1), node(2), node(3)))));
+      sets.add(
+          ReplicaSetFixtures.create(i, PartitionRecord.first(List.of(node(1), node(2), node(3)))));
     }
     ClusterView view =
         new ClusterView(
@@ -429,7 +454,8 @@ class ClusterHealthWarningsTest {
 
   @Test
   void warnsAboutMissingReplicas() {
-    ReplicaSet set = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+    ReplicaSet set =
+        ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
     List<RegisteredNode> services = List.of(osd(1, "a", ""), osd(2, "b", ""));
 
     assertThat(of(services, set))
@@ -448,8 +474,8 @@ class ClusterHealthWarningsTest {
 
   @Test
   void doesNotSuggestRemovingAnOsdNeededForQuorum() {
-    ReplicaSet two = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2))));
-    RegisteredNode offline = new RegisteredNode(osd(2, "b", "").record(), false, 0);
+    ReplicaSet two = ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2))));
+    RegisteredNode offline = RegisteredNodeFixtures.create(osd(2, "b", "").record(), false, 0);
 
     assertThat(of(List.of(osd(1, "a", ""), offline), two))
         .contains("node b:2 is offline, and data is unavailable: restart it")
@@ -471,11 +497,13 @@ class ClusterHealthWarningsTest {
     RegisteredNode lost = service(1, false, 0);
     NodeRegistration r = lost.record();
     RegisteredNode running =
-        new RegisteredNode(
-            new NodeRegistration(node(2), r.roles(), r.address(), Optional.empty(), 1_000, 0),
+        RegisteredNodeFixtures.create(
+            NodeRegistrationFixtures.create(
+                node(2), r.roles(), r.address(), Optional.empty(), 1_000, 0),
             true,
             0);
-    ClusterView view = new ClusterView(new ViewVersion(1, 1), List.of(lost, running), List.of());
+    ClusterView view =
+        ClusterViewFixtures.create(new ViewVersion(1, 1), List.of(lost, running), List.of());
 
     assertThat(RequestedMembershipChange.replace(view, "h:1", "h:1").change())
         .isEqualTo(new PartitionChange.Replace(node(1), node(2)));

@@ -3,13 +3,15 @@ package io.troupe.node.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
+import io.troupe.node.ReplicaSetFixtures;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -28,8 +30,8 @@ final class NodeReplacementStatusTest {
         Stream.of(A, B, C, D)
             .map(
                 n ->
-                    new RegisteredNode(
-                        new NodeRegistration(
+                    RegisteredNodeFixtures.create(
+                        NodeRegistrationFixtures.create(
                             n, List.of(Role.DIR, Role.OSD), n + ":1", Optional.empty(), 100, 100),
                         List.of(online).contains(n),
                         0))
@@ -75,7 +77,8 @@ final class NodeReplacementStatusTest {
 
   @Test
   void doesNotWaitForASetThatLacksAnOsd() {
-    ReplicaSet set = new ReplicaSet(1, new PartitionRecord(9, List.of(C, D), List.of(A, C, D)));
+    ReplicaSet set =
+        ReplicaSetFixtures.create(1, new PartitionRecord(9, List.of(C, D), List.of(A, C, D)));
     NodeReplacementStatus state =
         new NodeReplacementStatus(
             view(PartitionRecord.first(List.of(C, D)), List.of(set), C, D), A, D);

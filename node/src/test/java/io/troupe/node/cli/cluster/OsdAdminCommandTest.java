@@ -22,6 +22,9 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
+import io.troupe.node.ReplicaSetFixtures;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.volume.SetReplicaCountCommand;
 import java.time.Instant;
@@ -37,7 +40,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the output of listing, draining and removing OSDs. */
 final class OsdAdminCommandTest {
   private static final ReplicaSet SET =
-      new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
+      ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
 
   private static final CodedSetsReport SILENT =
       new CodedSetsReport(Map.of(), Map.of(22_001, "no master"));
@@ -49,7 +52,7 @@ final class OsdAdminCommandTest {
   /** Returns an OSD with the given amount of unreplicated data. */
   private static RegisteredNode osd(
       int number, boolean online, long unreplicatedBytes, long files) {
-    return new RegisteredNode(
+    return RegisteredNodeFixtures.create(
         new NodeRegistration(
             node(number),
             List.of(Role.OSD),
@@ -64,7 +67,9 @@ final class OsdAdminCommandTest {
             0,
             0,
             Optional.empty(),
-            10 * number),
+            10 * number,
+            0,
+            Optional.empty()),
         online,
         0);
   }
@@ -150,7 +155,8 @@ final class OsdAdminCommandTest {
             view.services(),
             List.of(),
             Optional.empty(),
-            ProtocolVersions.RELEASE_0_3),
+            ProtocolVersions.RELEASE_0_3,
+            List.of()),
         ClusterFeature.SITES);
     assertThatThrownBy(() -> SetReplicaCountCommand.requireFeature(view, ClusterFeature.SITES))
         .hasMessageContaining(
@@ -203,7 +209,7 @@ final class OsdAdminCommandTest {
   /** Decommissioning the OSD would leave the other replica without a quorum. */
   @Test
   void refusesToRemoveOneOfTwoMembers() {
-    ReplicaSet two = new ReplicaSet(1, PartitionRecord.first(List.of(node(1), node(2))));
+    ReplicaSet two = ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2))));
 
     assertThat(refusalReason(osd(1, false, 0, 0), masterReports(100), two))
         .startsWith("without it there is no quorum in 1 replica set")
@@ -214,10 +220,10 @@ final class OsdAdminCommandTest {
   @Test
   void repeatedRemovalRefersToTheSameOsd() {
     RegisteredNode old = osd(1, false, 0, 0);
-    RegisteredNode decommissioned = new RegisteredNode(old.record().givenUp(), false, 0);
+    RegisteredNode decommissioned = RegisteredNodeFixtures.create(old.record().givenUp(), false, 0);
     NodeRegistration r = old.record();
     RegisteredNode next =
-        new RegisteredNode(
+        RegisteredNodeFixtures.create(
             new NodeRegistration(
                 node(4),
                 r.roles(),
@@ -228,7 +234,13 @@ final class OsdAdminCommandTest {
                 Optional.empty(),
                 "",
                 Optional.of(7L),
-                Optional.of(1L)),
+                Optional.of(1L),
+                0,
+                0,
+                Optional.empty(),
+                0,
+                0,
+                Optional.empty()),
             true,
             0);
     List<RegisteredNode> both = List.of(decommissioned, next);
@@ -239,7 +251,7 @@ final class OsdAdminCommandTest {
             OsdRemoveCommand.refusalReason(view(both), List.of(), CodedSetsReport.EMPTY, node(4)))
         .hasValueSatisfying(
             t -> assertThat(t).startsWith("the previous OSD at this address is already removed"));
-    RegisteredNode stopped = new RegisteredNode(next.record(), false, 0);
+    RegisteredNode stopped = RegisteredNodeFixtures.create(next.record(), false, 0);
     assertThat(
             PartitionArgument.resolveLeavingOsd(
                 view(List.of(decommissioned, stopped), SET), "h1:2551"))
@@ -255,7 +267,8 @@ final class OsdAdminCommandTest {
   @Test
   void reportsWhatEvacuationWaitsFor() {
     ReplicaSet moving = SET.keptBy(SET.keepers().wanting(List.of(node(4), node(2), node(3))));
-    ReplicaSet other = new ReplicaSet(2, PartitionRecord.first(List.of(node(2), node(3), node(5))));
+    ReplicaSet other =
+        ReplicaSetFixtures.create(2, PartitionRecord.first(List.of(node(2), node(3), node(5))));
     ReplicaSet otherMoves =
         other.keptBy(other.keepers().wanting(List.of(node(4), node(2), node(3))));
 
@@ -320,12 +333,15 @@ final class OsdAdminCommandTest {
         Optional.of(files),
         0,
         0,
-        stays);
+        stays,
+        0,
+        0,
+        Optional.empty());
   }
 
   private static RegisteredNode blockedOsd(long bytes, long files, String why) {
     Build newest = new Build("1", ProtocolVersions.NEWEST, Instant.EPOCH);
-    return new RegisteredNode(record(bytes, files, newest, Optional.of(why)), true, 0);
+    return RegisteredNodeFixtures.create(record(bytes, files, newest, Optional.of(why)), true, 0);
   }
 
   /** Stopping the node would take the only replica of a volume's metadata offline. */
@@ -354,7 +370,7 @@ final class OsdAdminCommandTest {
   void doesNotSuggestStoppingTheOnlyDirNode() {
     NodeRegistration r = osd(1).record();
     RegisteredNode metadataNode =
-        new RegisteredNode(
+        RegisteredNodeFixtures.create(
             new NodeRegistration(
                 r.node(),
                 List.of(Role.DIR, Role.OSD),
@@ -365,7 +381,13 @@ final class OsdAdminCommandTest {
                 Optional.empty(),
                 "",
                 Optional.of(0L),
-                Optional.of(0L)),
+                Optional.of(0L),
+                0,
+                0,
+                Optional.empty(),
+                0,
+                0,
+                Optional.empty()),
             true,
             0);
 
@@ -533,8 +555,9 @@ final class OsdAdminCommandTest {
   @Test
   void statusWarnsAboutShardsOnOneHostEvenIfOtherHostsExist() {
     RegisteredNode onFirstHost =
-        new RegisteredNode(
-            new NodeRegistration(node(4), List.of(Role.OSD), "h1:2552", Optional.empty(), 1, 1),
+        RegisteredNodeFixtures.create(
+            NodeRegistrationFixtures.create(
+                node(4), List.of(Role.OSD), "h1:2552", Optional.empty(), 1, 1),
             true,
             0);
     ClusterView view = view(with(onFirstHost, 1, 2, 3));

@@ -57,7 +57,8 @@ final class OsdUndrainTest {
             Map.of("troupe.node.port", "0", "troupe.security", "none"),
             ConfigFactory.empty());
     try (NodeRuntime node =
-        NodeRuntime.start(new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config))) {
+        NodeRuntime.start(
+            new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config, Optional.empty()))) {
       NodeId osd = status(node).record().node();
       String address = status(node).record().address();
       var unused =

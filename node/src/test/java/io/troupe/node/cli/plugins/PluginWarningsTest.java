@@ -3,9 +3,7 @@ package io.troupe.node.cli.plugins;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterPolicies;
-import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
@@ -14,6 +12,9 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.policy.PolicyStatus;
+import io.troupe.node.ClusterViewFixtures;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -26,8 +27,9 @@ final class PluginWarningsTest {
   }
 
   private static RegisteredNode service(int number, Role role, boolean online) {
-    return new RegisteredNode(
-        new NodeRegistration(node(number), List.of(role), "h:" + number, Optional.empty(), 1, 1),
+    return RegisteredNodeFixtures.create(
+        NodeRegistrationFixtures.create(
+            node(number), List.of(role), "h:" + number, Optional.empty(), 1, 1),
         online,
         0);
   }
@@ -41,7 +43,7 @@ final class PluginWarningsTest {
 
   private static List<String> warnings(ClusterPolicies policies) {
     return PluginWarnings.of(
-        new ClusterView(
+        ClusterViewFixtures.create(
             new ViewVersion(1, 1),
             List.of(
                 service(1, Role.DIR, true),
@@ -103,7 +105,8 @@ final class PluginWarningsTest {
                 .toList());
 
     assertThat(
-            PluginWarnings.of(new ClusterView(new ViewVersion(1, 1), nodes, List.of()), policies))
+            PluginWarnings.of(
+                ClusterViewFixtures.create(new ViewVersion(1, 1), nodes, List.of()), policies))
         .satisfiesExactly(
             line -> assertThat(line).contains("on node h:1 returned null", "failed on 30 nodes"),
             line ->

@@ -41,7 +41,8 @@ final class ForegroundNodeTest {
         Set.of(Role.DIR),
         dir.resolve("data"),
         List.of(),
-        ConfigurationLoader.load(Optional.empty(), settings, ConfigFactory.empty()));
+        ConfigurationLoader.load(Optional.empty(), settings, ConfigFactory.empty()),
+        Optional.empty());
   }
 
   @Test

@@ -31,7 +31,8 @@ final class SnapshotOutputTest {
             2,
             Optional.of(
                 new SnapshotSchedule(Duration.ofMinutes(90), RetentionPolicy.parse("24h,7d"))),
-            Optional.of("no space"));
+            Optional.of("no space"),
+            Optional.empty());
 
     assertThat(SnapshotListCommand.toText(list, Optional.of(Map.of(1, 2048L))))
         .containsExactly(

@@ -66,8 +66,8 @@ final class DirectoryTreeScrubberTest {
         List.of(
             directory(Name.of("kept"), 2), directory(Name.of("removed"), 3), file("removed", 4)));
     directories.put(2L, List.of(file("a", 5), file("b", 6)));
-    files.put(5L, Result.ok(new CheckedContent(10, 0, 0)));
-    files.put(6L, Result.ok(new CheckedContent(20, 1, 0)));
+    files.put(5L, Result.ok(new CheckedContent(10, 0, 0, 0)));
+    files.put(6L, Result.ok(new CheckedContent(20, 1, 0, 0)));
 
     tree.scrubDirectory(ROOT, "/");
 
@@ -92,8 +92,8 @@ final class DirectoryTreeScrubberTest {
     Name latin = Name.of(new byte[] {'f', (byte) 0xfc, 'r'});
     directories.put(ROOT, List.of(directory(latin, 2), entry(latin, 3, 0100644)));
     directories.put(2L, List.of(file("lost", 4)));
-    files.put(3L, Result.ok(new CheckedContent(10, 0, 0)));
-    files.put(4L, Result.ok(new CheckedContent(0, 0, 2)));
+    files.put(3L, Result.ok(new CheckedContent(10, 0, 0, 0)));
+    files.put(4L, Result.ok(new CheckedContent(0, 0, 2, 0)));
 
     tree.scrubDirectory(ROOT, "/");
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredNode;
@@ -18,6 +17,8 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.NodeRegistrationFixtures;
+import io.troupe.node.RegisteredNodeFixtures;
 import io.troupe.node.cli.cluster.FaultToleranceSummary;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,8 +68,9 @@ final class MakeVolumeCommandTest {
       NodeId node = new NodeId(new UUID(0, n));
       String address = "h" + (n % hosts) + ":" + n;
       var service =
-          new NodeRegistration(node, List.of(Role.MRC, Role.OSD), address, Optional.empty(), 1, 1);
-      services.add(new RegisteredNode(service, true, 0));
+          NodeRegistrationFixtures.create(
+              node, List.of(Role.MRC, Role.OSD), address, Optional.empty(), 1, 1);
+      services.add(RegisteredNodeFixtures.create(service, true, 0));
     }
     Optional<PartitionRecord> dir = dirs == 1 ? Optional.empty() : volume(1, dirs).partition(0);
     return new ClusterView(ViewVersion.NONE, services, List.of(), dir, 1, List.of());

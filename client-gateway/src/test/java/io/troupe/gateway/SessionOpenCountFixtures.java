@@ -1,0 +1,16 @@
+package io.troupe.gateway;
+
+import io.troupe.actors.volume.SessionOpenCount;
+
+/** Creates {@link SessionOpenCount} instances with defaults for tests. */
+public final class SessionOpenCountFixtures {
+  private SessionOpenCountFixtures() {}
+
+  public static SessionOpenCount create(long inode, int opens) {
+    return new SessionOpenCount(inode, opens, false, false);
+  }
+
+  public static SessionOpenCount create(long inode, int opens, boolean locks) {
+    return new SessionOpenCount(inode, opens, locks, locks);
+  }
+}

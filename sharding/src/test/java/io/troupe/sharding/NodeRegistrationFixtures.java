@@ -1,0 +1,96 @@
+package io.troupe.sharding;
+
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.id.NodeId;
+import java.util.List;
+import java.util.Optional;
+
+/** Creates {@link NodeRegistration} instances with defaults for tests. */
+public final class NodeRegistrationFixtures {
+  private NodeRegistrationFixtures() {}
+
+  public static NodeRegistration create(
+      NodeId node,
+      List<Role> roles,
+      String address,
+      Optional<StreamEndpoint> stream,
+      long capacityBytes,
+      long freeBytes) {
+    return new NodeRegistration(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        Optional.empty(),
+        "",
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty());
+  }
+
+  public static NodeRegistration create(
+      NodeId node,
+      List<Role> roles,
+      String address,
+      Optional<StreamEndpoint> stream,
+      long capacityBytes,
+      long freeBytes,
+      Optional<Build> build) {
+    return new NodeRegistration(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        build,
+        "",
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty());
+  }
+
+  public static NodeRegistration create(
+      NodeId node,
+      List<Role> roles,
+      String address,
+      Optional<StreamEndpoint> stream,
+      long capacityBytes,
+      long freeBytes,
+      Optional<Build> build,
+      String zone,
+      Optional<Long> onlyHere) {
+    return new NodeRegistration(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        build,
+        zone,
+        onlyHere,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty());
+  }
+}
