@@ -6,6 +6,7 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.snapshot.SnapshotList;
@@ -17,6 +18,8 @@ import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupRecordReader;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
+import io.troupe.mrc.file.FileStateMapping;
+import io.troupe.mrc.file.UnfinishedFileWork;
 import io.troupe.mrc.namespace.SnapshotRecords;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
@@ -92,6 +95,7 @@ public final class MrcRole {
     this.spreadLevels = system.settings().config().getInt("troupe.mrc.spread-levels");
     this.store = LsmStores.get(system).store();
     this.dirViewCache = ClusterViewCache.get(system);
+    FileStateMapping.install(system, this::entities, settings.requestTimeout());
     GroupMemberStorageLifecycle.names(ReplicationGroupBackingStore.of(store))
         .forEach(
             (group, name) -> {
@@ -141,8 +145,42 @@ public final class MrcRole {
         .scheduleWithFixedDelay(
             WAKE_INTERVAL,
             WAKE_INTERVAL,
-            this::wakeSnapshotCoordinators,
+            () -> {
+              wakeSnapshotCoordinators();
+              wakeFiles();
+            },
             system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER)));
+  }
+
+  /** Keeps truncates and migrations going, also after a restart or a failover. */
+  private void wakeFiles() {
+    for (var volume : dirViewCache.view().volumes()) {
+      for (PartitionId partition : volume.partitionIds()) {
+        try {
+          if (volume
+              .partition(partition.number())
+              .filter(p -> isMaster(partition, p))
+              .isPresent()) {
+            UnfinishedFileWork.resume(
+                store,
+                partition,
+                (file, resume) -> entities().tell(dirViewCache.self(), file, resume));
+          }
+        } catch (StoreException e) {
+          LOG.debug("partition={} event=file-records-unreadable", partition, e);
+        }
+      }
+    }
+  }
+
+  private boolean isMaster(PartitionId partition, PartitionRecord record) {
+    return record.keepers().contains(dirViewCache.self())
+        && !joined
+            .follow(partition, record.isReplicated())
+            .get()
+            .mastership()
+            .epoch()
+            .equals(MasterEpoch.NONE);
   }
 
   /** Keeps schedules and removals of snapshots going in volumes that no client uses. */

@@ -81,7 +81,7 @@ final class LateCommitTest {
   private static final Duration LEASE = Duration.ofSeconds(10);
   private static final MrcSettings SETTINGS =
       MrcSettingsFixtures.create(
-          256, 100, 100, 2, Duration.ofSeconds(10), LEASE, Duration.ofSeconds(5), 10, 10);
+          256, 100, 2, Duration.ofSeconds(10), LEASE, Duration.ofSeconds(5), 10, 10);
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
 

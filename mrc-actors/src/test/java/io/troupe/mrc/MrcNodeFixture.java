@@ -123,6 +123,16 @@ public final class MrcNodeFixture implements AutoCloseable {
     publish(services);
   }
 
+  /** Publishes a view with the newest protocol number, in which the first OSD drains. */
+  public void draining(OsdId source, OsdId target) {
+    online(source, target);
+    List<RegisteredNode> both = ClusterViewCache.get(kit.system()).view().services();
+    publish(
+        List.of(
+            new RegisteredNode(both.getFirst().record(), true, 0, 0, true, false), both.getLast()));
+    upgraded();
+  }
+
   /** Publishes a view with only this OSD, decommissioned. */
   public void decommissioned(OsdId osd) {
     NodeRegistration before =

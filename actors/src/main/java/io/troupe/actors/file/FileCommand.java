@@ -14,29 +14,12 @@ import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Messages to a File entity, which handles one file's opens, truncation, and deletion on the last
- * close. It runs on the node of its partition's Volume entity.
+ * Messages to a File entity, which owns one file's layout, migrations, truncates and shared locks.
+ * It runs on the node of its partition's Volume entity.
  */
 public sealed interface FileCommand {
   /** A command that gets a reply. */
   sealed interface Asked extends FileCommand, RequestWithErrorReply {}
-
-  /**
-   * Counts one more open by the session. The Volume entity sends it when its own open table is
-   * full.
-   *
-   * @param operation present if the session may retry; retries count once
-   */
-  record Open(
-      ActorRef<SessionEvent> session,
-      Optional<OperationId> operation,
-      ActorRef<Result<AttributesAndLayout>> replyTo)
-      implements Asked {}
-
-  /**
-   * Releases one open of the session. The Volume entity sends it for opens that it does not track.
-   */
-  record Close(ActorRef<SessionEvent> session, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   /**
    * Sets the length on all OSDs and in the namespace; truncated data never reappears. Retries are
@@ -65,23 +48,15 @@ public sealed interface FileCommand {
   record FinishCut(ActorRef<Result<AttributesAndLayout>> replyTo) implements Asked {}
 
   /**
-   * Raises the session's open count to at least the given number. Idempotent; sent by a restarted
-   * Volume entity.
-   *
-   * @param opens at least 1
-   */
-  record Reopened(ActorRef<SessionEvent> session, int opens, ActorRef<Result<Done>> replyTo)
-      implements Asked {}
-
-  /**
    * An OSD's report that its part of the file has migrated to another OSD. The reply follows when
    * the file's record is updated; ENOENT if the file is deleted.
    */
   record Moved(OsdId from, ActorRef<Result<FileLocationUpdateAck>> replyTo) implements Asked {}
 
   /**
-   * Migrates the data online to the given replica count, and replies with the progress. The caller
-   * must poll until it is done, because polling starts the next part of a striped file.
+   * Migrates the data online to the given replica count, and replies with the progress. The entity
+   * then finishes the migration by itself. Before protocol 22 the caller must poll until it is
+   * done.
    *
    * @param copies 1..7
    */
@@ -92,12 +67,23 @@ public sealed interface FileCommand {
    */
   record MoveFrom(OsdId osd, ActorRef<Result<ReplicasStatus>> replyTo) implements Asked {}
 
-  /**
-   * The Volume entity's notice that the last link was removed. The inode is released at the last
-   * close, or at once if the file is not open.
-   */
+  /** Obsolete since the Volume counts all opens; keeps its serialization id. */
+  record Open(
+      ActorRef<SessionEvent> session,
+      Optional<OperationId> operation,
+      ActorRef<Result<AttributesAndLayout>> replyTo)
+      implements Asked {}
+
+  /** Obsolete, like {@link Open}. */
+  record Close(ActorRef<SessionEvent> session, ActorRef<Result<Done>> replyTo) implements Asked {}
+
+  /** Obsolete, like {@link Open}. */
+  record Reopened(ActorRef<SessionEvent> session, int opens, ActorRef<Result<Done>> replyTo)
+      implements Asked {}
+
+  /** Obsolete, like {@link Open}. */
   record Unlinked() implements FileCommand {}
 
-  /** Messages of the entity to itself; they never leave its node. */
+  /** Messages that never leave the entity's node. */
   non-sealed interface Local extends FileCommand {}
 }

@@ -1,6 +1,6 @@
 /**
- * The protocol of the File entity, which holds the runtime state of one file. Start with {@link
- * io.troupe.actors.file.FileCommand}.
+ * The protocol of the File entity, which owns the layout, migrations, truncates and shared locks of
+ * one file. Start with {@link io.troupe.actors.file.FileCommand}.
  */
 @NullMarked
 package io.troupe.actors.file;

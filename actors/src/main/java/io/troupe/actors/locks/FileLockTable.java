@@ -241,10 +241,4 @@ public final class FileLockTable<W> {
   public boolean isEmpty() {
     return files.isEmpty();
   }
-
-  /** Counts the waiters that conflict with a held lock. */
-  public int waitersFor(long inode, Lock held) {
-    PerFileLockQueue<W> file = files.get(inode);
-    return file == null ? 0 : file.waitersFor(held);
-  }
 }

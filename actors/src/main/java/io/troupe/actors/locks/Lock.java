@@ -21,7 +21,8 @@ public record Lock(LockOwner owner, long handle, boolean exclusive, long start, 
     return start <= otherEnd && otherStart <= end;
   }
 
-  boolean conflictsWith(Lock other) {
+  /** Whether the two locks have different owners and cannot both be held. */
+  public boolean conflictsWith(Lock other) {
     return owner.flock() == other.owner.flock()
         && (exclusive || other.exclusive)
         && overlaps(other.start, other.end)

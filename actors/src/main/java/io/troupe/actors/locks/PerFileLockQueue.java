@@ -32,10 +32,6 @@ public final class PerFileLockQueue<W> {
     return Optional.ofNullable(first);
   }
 
-  int waitersFor(Lock lock) {
-    return (int) waiting.stream().filter(w -> w.lock().conflictsWith(lock)).count();
-  }
-
   /** Returns the owners of conflicting locks. */
   List<LockOwner> blockers(Lock wanted) {
     return held.stream().filter(l -> l.conflictsWith(wanted)).map(Lock::owner).distinct().toList();

@@ -589,8 +589,8 @@ public sealed interface VolumeCommand {
 
   /**
    * Delegates the management of a file's locks to this session, until its last close of the file.
-   * ENOLCK if another session manages them, or if the File entity tracks the opens. EAGAIN during
-   * the grace period in which other sessions may still report their state.
+   * ENOLCK if another session manages them. EAGAIN during the grace period in which other sessions
+   * may still report their state.
    *
    * @param shares see {@link SessionOpenCount}
    * @param number as in {@link TellLocks}; earlier reports become void
@@ -867,10 +867,7 @@ public sealed interface VolumeCommand {
       long inode, long directory, long cookie, ActorRef<Result<InodeNameLookupResult>> replyTo)
       implements Asked {}
 
-  /**
-   * Deletes an unlinked file's inode and objects after its File entity has seen the last close.
-   * EAGAIN if the Volume knows of another open.
-   */
+  /** Obsolete since the Volume counts all opens; keeps its serialization id. */
   record ReleaseOrphan(long inode, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   // ---- between the partitions of a volume

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Polls the progress of a file's migration. Polling also starts the next part of a striped file.
+ * Polls the progress of a file's migration. Before protocol 22, only polling starts the next part
+ * of a striped file.
  */
 final class MigrationProgressPoller {
   /** A small file migrates within a few commits, whereas a large one may take arbitrarily long. */

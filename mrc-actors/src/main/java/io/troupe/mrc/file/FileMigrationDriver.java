@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -39,14 +40,16 @@ record FileMigrationDriver(
     TruncateCoordinator file,
     ClusterViewCache dirViewCache,
     PlacementEvaluator placement,
-    SetCreator sets) {
+    SetCreator sets)
+    implements FileCore.Migrations {
   /** Has the DIR create the replica sets that the volume's placement policy lacks. */
   interface SetCreator {
     CompletionStage<Result<Done>> create(int replicas, int width);
   }
 
   /** Handles an OSD's notification that its data has migrated. */
-  CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
+  @Override
+  public CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
     return describe()
         .thenCompose(
             found ->
@@ -98,7 +101,7 @@ record FileMigrationDriver(
 
   private CompletionStage<Result<FileLocationUpdateAck>> recordLocation(
       int view, OsdId from, OsdId to) {
-    return file.askVolume(r -> new VolumeCommand.Relocate(file.file().inode(), view, from, to, r));
+    return file.peers().persist(new FileStateChange.Relocated(view, from, to));
   }
 
   /**
@@ -113,13 +116,39 @@ record FileMigrationDriver(
     }
   }
 
+  /**
+   * Takes the next step towards a redundancy. The goal is stored from the first reply that reports
+   * progress until the migration has ended, has failed, or is replaced by another.
+   */
+  @Override
+  public CompletionStage<Result<ReplicasStatus>> advance(int copies, OptionalInt storedGoal) {
+    OptionalInt wanted = OptionalInt.of(copies);
+    return migrateTo(copies)
+        .thenCompose(
+            status -> {
+              boolean continues =
+                  status instanceof Result.Failed<ReplicasStatus> f
+                      ? file.isTransient(f) && storedGoal.equals(wanted)
+                      : !status.orThrow().isDone()
+                          && ClusterFeature.SAFE_WRITE_BACK.isEnabled(dirViewCache.view());
+              OptionalInt goal = continues ? wanted : OptionalInt.empty();
+              return goal.equals(storedGoal)
+                  ? done(status)
+                  : file.peers()
+                      .persist(new FileStateChange.MigrationSet(goal))
+                      .thenApply(
+                          stored -> stored instanceof Result.Failed<Done> f ? f.as() : status);
+            });
+  }
+
   /** Migrates the next stripe that has another replica count or cannot stay where it is. */
   CompletionStage<Result<ReplicasStatus>> migrateTo(int copies) {
     return migrateTo(new PlacementGoal(copies, Optional.empty()));
   }
 
   /** Migrates the file's data off an unreplicated OSD. */
-  CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId osd) {
+  @Override
+  public CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId osd) {
     return migrateTo(new PlacementGoal(1, Optional.of(osd)));
   }
 

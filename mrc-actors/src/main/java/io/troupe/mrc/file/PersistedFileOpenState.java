@@ -7,12 +7,10 @@ import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A file's open counts. They are persisted only while the file is unlinked or its entity is
- * passivated.
+ * The open counts that File entities stored until release 0.3. They stay readable, but are not
+ * needed, because clients report their opens to a restarted MRC.
  */
 public record PersistedFileOpenState(List<Holder> holders) implements KryoSerializable, Essential {
-  static final PersistedFileOpenState EMPTY = new PersistedFileOpenState(List.of());
-
   /**
    * A session with its opens.
    *

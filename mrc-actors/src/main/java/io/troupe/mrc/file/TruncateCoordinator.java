@@ -9,12 +9,10 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.sharding.Entities;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,42 +24,15 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * The steps of a truncate, each idempotent. All OSDs are probed; the Volume commits the new epoch
- * and size with a pending marker; the OSDs truncate; the Volume clears the marker. While an OSD is
+ * and size with a pending marker; the OSDs truncate; the File persists its removal. While an OSD is
  * unreachable, busy or changing master, waiting clients get EAGAIN and retry.
  */
-record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
+record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
   /** No replica has an older epoch, so a truncate with this one is a no-op. */
   private static final int NO_EPOCH = 0;
 
   /** Divides the timeout: two steps wait for OSDs, and the reply must come within the total. */
   private static final int STEPS = 3;
-
-  /** The Volume on this node and the Replicas. A stage fails when no answer comes in time. */
-  interface Peers {
-    <R> CompletionStage<R> askVolume(
-        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit);
-
-    <R> CompletionStage<R> askReplica(
-        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit);
-  }
-
-  private record ShardedPeers(Entities entities) implements Peers {
-    @Override
-    public <R> CompletionStage<R> askVolume(
-        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
-      return entities.askHere(partition, command, limit);
-    }
-
-    @Override
-    public <R> CompletionStage<R> askReplica(
-        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
-      return entities.ask(osd, file, command, limit);
-    }
-  }
-
-  TruncateCoordinator(FileId file, Entities entities, Duration timeout) {
-    this(file, new ShardedPeers(entities), timeout);
-  }
 
   /**
    * Runs a truncate, or resumes one that an earlier attempt has committed. The truncate stays
@@ -149,8 +120,7 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
   }
 
   private CompletionStage<Result<Attributes>> end(PendingTruncate truncation) {
-    return askVolume(
-        r -> new VolumeCommand.EndTruncate(file.inode(), truncation.truncateEpoch(), r));
+    return peers.persist(new FileStateChange.TruncateApplied(truncation.truncateEpoch()));
   }
 
   private CompletionStage<Result<AttributesAndLayout>> commitTruncate(
@@ -269,7 +239,15 @@ record TruncateCoordinator(FileId file, Peers peers, Duration timeout) {
 
   <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {
     CompletionStage<Result<T>> answer = peers.askVolume(file.partition(), command, timeout);
-    return answer.exceptionally(
-        e -> Result.failed(Errno.EIO, "the MRC that serves file " + file + " did not answer"));
+    return answer.exceptionally(e -> unanswered(file));
+  }
+
+  /** Whether a step of this file may succeed if it is simply repeated. */
+  boolean isTransient(Result.Failed<?> failure) {
+    return failure.errno() == Errno.EAGAIN || failure.equals(unanswered(file));
+  }
+
+  static <T> Result<T> unanswered(FileId file) {
+    return Result.failed(Errno.EIO, "the MRC that serves file " + file + " did not answer");
   }
 }

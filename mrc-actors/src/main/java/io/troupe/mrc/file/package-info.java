@@ -1,6 +1,6 @@
 /**
- * The File entity, which holds the runtime state of one file. Start with {@link
- * io.troupe.mrc.file.FileEntity}.
+ * The File entity, which owns the layout, migrations, truncates and shared locks of one file. Start
+ * with {@link io.troupe.mrc.file.FileEntity}.
  */
 @NullMarked
 package io.troupe.mrc.file;

@@ -28,7 +28,8 @@ public enum MetadataTableId {
   HEAD("mrc.head"),
   /**
    * volume, partition, holder → 1: it may have delegations. Also has the {@link
-   * DirtyFileSizeRecords}, {@link ExclusiveDelegationRecords} and {@link SessionOpenFileRecords}.
+   * DirtyFileSizeRecords}, {@link ExclusiveDelegationRecords}, {@link FileMigrationRecords} and
+   * {@link SessionOpenFileRecords}.
    */
   HOLDER("mrc.holder"),
   /** volume, partition, number → see {@link ChangeFeedLog}. */

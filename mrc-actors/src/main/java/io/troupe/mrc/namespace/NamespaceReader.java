@@ -118,6 +118,11 @@ public final class NamespaceReader {
     return existing(tables, inode).map(InodeRecord::describe);
   }
 
+  /** Describes an inode that exists, or that a snapshot retains. */
+  public Optional<AttributesAndLayout> describeStored(long inode) {
+    return tables.inode(inode).or(() -> tables.retained(inode)).map(InodeRecord::describe);
+  }
+
   /** See {@link io.troupe.actors.volume.SnapshotRequest.DescribeRetained}. */
   public Result<AttributesAndLayout> describeRetained(long inode) {
     return tables
@@ -342,11 +347,6 @@ public final class NamespaceReader {
 
   public boolean isOrphan(long inode) {
     return tables.isOrphan(inode);
-  }
-
-  /** Whether a file's entity may count opens. */
-  public boolean entityCountsOpens(long inode) {
-    return tables.entityCountsOpens(inode);
   }
 
   /** Whether a client may hold locks on the file. */

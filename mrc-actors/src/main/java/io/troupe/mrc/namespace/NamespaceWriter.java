@@ -26,6 +26,7 @@ import io.troupe.mrc.placement.FilePlacement;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Function;
@@ -68,8 +69,7 @@ public final class NamespaceWriter {
    *
    * @param placement chooses the OSDs of a new regular file
    * @param directories chooses the partition of a new directory
-   * @param mayBeOpen whether a file may be open, apart from the opens that {@linkplain
-   *     #markEntityCountsOpens its entity counts}
+   * @param mayBeOpen whether a file may be open
    */
   public NamespaceWriter(
       PartitionId partition,
@@ -489,11 +489,6 @@ public final class NamespaceWriter {
 
   // ---- opens and locks
 
-  /** Records that the File entity may count opens, so that it is consulted before deletion. */
-  public void markEntityCountsOpens(long inode) {
-    unlinkOperations.markEntityCountsOpens(inode);
-  }
-
   /** Records whether a client may hold locks on a file. */
   public void markLocked(long inode, boolean locked) {
     unlinkOperations.markLocked(inode, locked);
@@ -529,13 +524,13 @@ public final class NamespaceWriter {
     return isSet;
   }
 
-  /**
-   * Commits the first phase of a truncate.
-   *
-   * @param writtenBytes how far clients may have written beyond the recorded size
-   */
-  public Result<AttributesAndLayout> beginTruncate(long inode, long sizeBytes, long writtenBytes) {
-    return sizes().beginTruncate(inode, sizeBytes, writtenBytes, Optional.empty());
+  /** Records the redundancy to which a file migrates; an empty goal removes the record. */
+  public Result<Done> setMigration(long inode, OptionalInt goal) {
+    if (goal.isPresent() && tables.inode(inode).or(() -> tables.retained(inode)).isEmpty()) {
+      return Result.failed(Errno.ENOENT);
+    }
+    FileMigrationRecords.set(tables.partition, overlay, inode, goal);
+    return Result.ok(Done.DONE);
   }
 
   /** Starts a truncate, and adds the unreported writes that it keeps to the gapless length. */

@@ -198,10 +198,6 @@ public class PartitionMetadataReader {
         .isPresent();
   }
 
-  boolean entityCountsOpens(long inode) {
-    return (flags(inode) & FileInUseFlags.ENTITY_COUNTS_OPENS) != 0;
-  }
-
   boolean isLocked(long inode) {
     return (flags(inode) & FileInUseFlags.LOCKED) != 0;
   }

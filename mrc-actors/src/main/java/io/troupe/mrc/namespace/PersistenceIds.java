@@ -19,6 +19,10 @@ public final class PersistenceIds {
     return prefixOfFiles(file.partition()) + file;
   }
 
+  public static FileId fileOf(String persistenceId) {
+    return FileId.of(persistenceId.substring(persistenceId.lastIndexOf('|') + 1));
+  }
+
   public static String prefixOfFiles(PartitionId partition) {
     return "File|" + partition + "|";
   }

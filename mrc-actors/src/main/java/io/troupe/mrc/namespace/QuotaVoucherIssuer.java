@@ -155,10 +155,10 @@ public final class QuotaVoucherIssuer {
 
   /** Expires the vouchers of a file's dead writers, and returns whether any voucher is left. */
   public boolean sweep(long inode, boolean mayBeOpen) {
-    boolean isUsed = mayBeOpen || tables.entityCountsOpens(inode);
+
     List<QuotaRecordReader.VoucherRecord> left =
         quotaAccounting.records().vouchers(inode).stream()
-            .filter(v -> isUsed && now.seconds() - v.second() < EXPIRY.toSeconds())
+            .filter(v -> mayBeOpen && now.seconds() - v.second() < EXPIRY.toSeconds())
             .toList();
     tables.inode(inode).ifPresent(r -> quotaAccounting.setVouchers(r.attributes(), left));
     return !left.isEmpty();

@@ -26,7 +26,7 @@ public final class UnlinkOperations {
   /**
    * Creates the operations for one batch.
    *
-   * @param mayBeOpen whether a file may be open, apart from the opens that its entity counts
+   * @param mayBeOpen whether a file may be open
    */
   UnlinkOperations(PartitionMetadataWriter tables, FileTime now, LongPredicate mayBeOpen) {
     this(tables, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
@@ -146,10 +146,8 @@ public final class UnlinkOperations {
       tables.put(tables.boundaryLinks().changed(left, trees, -1));
     } else if (r.attributes().isRegular()) {
       int flags = tables.flags(inode);
-      if (r.pendingTruncate().isPresent()
-          || mayBeOpen.test(inode)
-          || (flags & FileInUseFlags.ENTITY_COUNTS_OPENS) != 0) {
-        // The File entity decides when to delete it. Until then the gate needs its last directory.
+      if (r.pendingTruncate().isPresent() || mayBeOpen.test(inode)) {
+        // It is deleted at its last close. Until then the gate needs its last directory.
         tables.put(
             r.parent() == 0 && tables.recordsParents()
                 ? decremented.inDirectory(directory)
@@ -211,13 +209,6 @@ public final class UnlinkOperations {
   private void discard(PartitionMetadataReader.DeletedFile file) {
     tables.addGarbage(file);
     discarded.add(file);
-  }
-
-  /** Records that the File entity may count opens from now on. */
-  void markEntityCountsOpens(long inode) {
-    if (tables.inode(inode).isPresent() && !tables.entityCountsOpens(inode)) {
-      tables.setFlags(inode, tables.flags(inode) | FileInUseFlags.ENTITY_COUNTS_OPENS);
-    }
   }
 
   void markLocked(long inode, boolean locked) {

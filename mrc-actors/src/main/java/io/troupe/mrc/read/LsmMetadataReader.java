@@ -37,13 +37,23 @@ public final class LsmMetadataReader implements MetadataKeyValueReader {
   public LsmMetadataReader(Store store, PartitionId partition) {
     this(
         store,
-        new EnumMap<>(MetadataTableId.class),
+        indicesOf(store),
         partition,
         Optional.of(new ConcurrentSkipListMap<>(Arrays::compareUnsigned)));
+    reloadLocks();
+  }
+
+  /** Creates a live view for a few reads, which saves loading the locks. */
+  public static LsmMetadataReader withoutLockCache(Store store, PartitionId partition) {
+    return new LsmMetadataReader(store, indicesOf(store), partition, Optional.empty());
+  }
+
+  private static Map<MetadataTableId, Index> indicesOf(Store store) {
+    Map<MetadataTableId, Index> indices = new EnumMap<>(MetadataTableId.class);
     for (MetadataTableId t : MetadataTableId.values()) {
       indices.put(t, store.index(t.index()));
     }
-    reloadLocks();
+    return indices;
   }
 
   private LsmMetadataReader(

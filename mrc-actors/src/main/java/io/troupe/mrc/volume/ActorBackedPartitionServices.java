@@ -165,12 +165,6 @@ record ActorBackedPartitionServices(
   }
 
   @Override
-  public <T> CompletionStage<Result<T>> askFile(
-      long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
-    return entities.askHere(file(inode), command, timeout);
-  }
-
-  @Override
   public Optional<NodeProcess> process() {
     return Optional.of(
         new NodeProcess(

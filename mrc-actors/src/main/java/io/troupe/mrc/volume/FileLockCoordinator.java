@@ -11,6 +11,8 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.file.LockUpdate;
+import io.troupe.mrc.file.MultiClientLockArbiter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
@@ -27,7 +30,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Decides who arbitrates each file's locks. One client at a time may claim them and grant them
  * locally while it has the file open; two could grant the same lock. When a second client wants a
- * lock, the first reports its state, and {@link MultiClientLockArbiter} arbitrates from then on.
+ * lock, the first reports its state, and the File entity arbitrates from then on.
  */
 final class FileLockCoordinator {
   /** Marks the files locked by clients without a durable session, for the grace period. */
@@ -44,7 +47,7 @@ final class FileLockCoordinator {
   private final PartitionId partition;
   private final PartitionOpenCounts openCounts;
   private final ReopenGracePeriod grace;
-  private final LongPredicate entityMayCountOpens;
+
   private final LockMarkers markers;
   private final LockSessionOperations sessions;
 
@@ -54,7 +57,7 @@ final class FileLockCoordinator {
    */
   private final Map<Long, Map<ActorRef<SessionEvent>, Boolean>> claims = new HashMap<>();
 
-  private final MultiClientLockArbiter shared;
+  private final SharedLockRouter shared;
 
   /** The sessions to wake when a file's claimant has reported its locks. */
   private final Map<Long, Set<ActorRef<SessionEvent>>> waiters = new HashMap<>();
@@ -63,7 +66,7 @@ final class FileLockCoordinator {
    * Creates a coordinator without claims.
    *
    * @param markers creates the marker store, given a test of whether a file is locked now
-   * @param entityMayCountOpens whether a file's entity may count its opens
+   * @param tellFile sends an update to a file's entity
    */
   FileLockCoordinator(
       PartitionId partition,
@@ -71,14 +74,14 @@ final class FileLockCoordinator {
       PartitionOpenCounts openCounts,
       LockSessionOperations sessions,
       ReopenGracePeriod grace,
-      LongPredicate entityMayCountOpens,
+      BiConsumer<Long, LockUpdate> tellFile,
       Set<MultiClientLockArbiter.LockSafetyRule> rules) {
     this.partition = partition;
     this.openCounts = openCounts;
     this.sessions = sessions;
     this.grace = grace;
-    this.entityMayCountOpens = entityMayCountOpens;
-    this.shared = new MultiClientLockArbiter(this::wake, rules);
+
+    this.shared = new SharedLockRouter(tellFile, rules);
     this.markers = markers.apply(this::isLocked);
   }
 
@@ -140,7 +143,7 @@ final class FileLockCoordinator {
               "lock recovery is in progress: another client may still reclaim locks on file "
                   + inode));
     } else if (openCounts.opens(inode, session) == 0) {
-      answer.accept(notOpen(inode));
+      answer.accept(notOpen());
     } else if (sessions.revokeOverdue(inode, otherClaimants(inode, session))) {
       answer.accept(Result.failed(Errno.EAGAIN, "locks on file " + inode + " are being revoked"));
     } else if (shared.has(inode) || isBlocked(inode, session)) {
@@ -187,7 +190,7 @@ final class FileLockCoordinator {
   private Result<Done> grantClaim(VolumeCommand.ClaimLocks c) {
     long inode = c.inode();
     if (openCounts.opens(inode, c.session()) == 0) {
-      return notOpen(inode);
+      return notOpen();
     }
     if (shared.has(inode) || isBlocked(inode, c.session())) {
       return Result.failed(Errno.ENOLCK, "another client holds locks on file " + inode);
@@ -197,11 +200,8 @@ final class FileLockCoordinator {
     return Result.ok(Done.DONE);
   }
 
-  private <T> Result<T> notOpen(long inode) {
-    return entityMayCountOpens.test(inode)
-        ? Result.failed(
-            Errno.ENOLCK, "cannot lock file " + inode + ": the MRC has too many open files")
-        : Result.failed(Errno.EAGAIN, "the client has not yet reported the file as open");
+  private static <T> Result<T> notOpen() {
+    return Result.failed(Errno.EAGAIN, "the client has not yet reported the file as open");
   }
 
   // ---- files that several clients lock
@@ -209,7 +209,7 @@ final class FileLockCoordinator {
   /** Returns the error if the session's lock requests for this file must be refused. */
   private <T> Optional<Result<T>> refusal(long inode, ActorRef<SessionEvent> session) {
     if (openCounts.opens(inode, session) == 0) {
-      return Optional.of(notOpen(inode));
+      return Optional.of(notOpen());
     }
     return hasClaim(inode, session) || !claimsOf(inode).containsValue(false)
         ? Optional.empty()
@@ -245,24 +245,27 @@ final class FileLockCoordinator {
     afterLockRecorded(
         inode,
         session,
-        recorded ->
-            c.replyTo()
-                .tell(
-                    recorded instanceof Result.Failed<Done> f
-                        ? f.as()
-                        : applyReport(c, isSettled)));
+        recorded -> {
+          if (recorded instanceof Result.Failed<Done> f) {
+            c.replyTo().tell(f.as());
+          } else {
+            applyReport(c, isSettled).ifPresent(c.replyTo()::tell);
+          }
+        });
   }
 
   /**
    * Applies a client's lock report once the file is recorded as locked.
    *
    * @param isSettled whether all clients that may have held locks earlier have reported
+   * @return the reply; empty if the File sends it
    */
-  private Result<FileLockReply> applyReport(VolumeCommand.TellLocks c, boolean isSettled) {
+  private Optional<Result<FileLockReply>> applyReport(
+      VolumeCommand.TellLocks c, boolean isSettled) {
     long inode = c.inode();
     ActorRef<SessionEvent> session = c.session();
     if (openCounts.opens(inode, session) == 0) {
-      return notOpen(inode);
+      return Optional.of(notOpen());
     }
     boolean isBlocked = isBlocked(inode, session);
     if (isBlocked
@@ -270,24 +273,27 @@ final class FileLockCoordinator {
         && !hasClaim(inode, session)
         && !shared.has(inode, session)) {
       sessions.locksReported(inode, session);
-      return Result.ok(blocked(c)); // a claimant with too many locks to share can still add some
+      // A claimant with too many locks to share can still add some.
+      return Optional.of(Result.ok(blocked(c)));
     }
-    Result<FileLockReply> reply =
-        shared.applyReport(
+    Result<Boolean> fileAnswers =
+        shared.report(
             c,
             isSettled,
             isBlocked,
             openCounts.lastLockSequence(session),
             openCounts.clientId(session));
-    if (reply instanceof Result.Failed<FileLockReply>) {
-      return reply;
+    if (fileAnswers instanceof Result.Failed<Boolean> f) {
+      return Optional.of(f.as());
     }
     openCounts.lastLockSequence(session, c.number());
     sessions.locksReported(inode, session);
     if (removeClaim(inode, session)) {
       wakeWaiters(inode);
     }
-    return isBlocked ? Result.ok(blocked(c)) : reply;
+    return fileAnswers.orThrow()
+        ? Optional.empty()
+        : Optional.of(Result.ok(isBlocked ? blocked(c) : FileLockReply.UNSETTLED));
   }
 
   /** Asks the claimants to report. A silent one counts as holding the whole file. */
@@ -317,14 +323,19 @@ final class FileLockCoordinator {
 
   void find(VolumeCommand.FindLock c) {
     Optional<Result<List<Lock>>> refusal = refusal(c.inode(), c.session());
-    c.replyTo().tell(refusal.orElseGet(() -> conflict(c)));
+    if (refusal.isPresent()) {
+      c.replyTo().tell(refusal.get());
+      return;
+    }
+    revokeOverdueConflicts(c.inode(), c.session(), List.of(c.wanted()));
+    if (isBlocked(c.inode(), c.session())) {
+      c.replyTo().tell(unreportedConflict(c));
+    } else {
+      shared.find(c);
+    }
   }
 
-  private Result<List<Lock>> conflict(VolumeCommand.FindLock c) {
-    revokeOverdueConflicts(c.inode(), c.session(), List.of(c.wanted()));
-    if (!isBlocked(c.inode(), c.session())) {
-      return shared.find(c);
-    }
+  private Result<List<Lock>> unreportedConflict(VolumeCommand.FindLock c) {
     return sessions.awaitsSilent(c.inode(), otherClaimants(c.inode(), c.session()))
         ? Result.ok(List.of(new Lock(c.wanted().owner(), 0, true, 0, Long.MAX_VALUE, 0)))
         : Result.failed(
@@ -345,7 +356,7 @@ final class FileLockCoordinator {
     return List.of(new ClientStatus.HeldLock(inode, Optional.empty(), waiting));
   }
 
-  /** Asks a claimant to report its locks, after which they are arbitrated here. */
+  /** Asks a claimant to report its locks, after which the File arbitrates them. */
   void requestReport(long inode, ActorRef<SessionEvent> session) {
     if (claimsOf(inode).getOrDefault(session, false)) {
       wake(inode, session);
@@ -354,7 +365,7 @@ final class FileLockCoordinator {
 
   /** Ends the grace period. Clients that have not reported hold no locks. */
   void graceOver() {
-    shared.settle();
+    shared.settle(this::wake);
   }
 
   // ---- reopens, closes and ended sessions

@@ -19,6 +19,7 @@ import io.troupe.lsm.StoreException;
 import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
+import io.troupe.mrc.file.MultiClientLockArbiter;
 import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceReader;
@@ -374,9 +375,7 @@ final class MetadataPartitionServer {
       case VolumeCommand.FindLock c -> partitionOpenFileTracker.locks().find(c);
       case VolumeCommand.GetIncarnation c ->
           c.replyTo().tell(Result.ok(incarnation.toldAt(clock.instant())));
-      case VolumeCommand.Reopen c -> {
-        var unused = partitionOpenFileTracker.reopen(c).thenAccept(c.replyTo()::tell);
-      }
+      case VolumeCommand.Reopen c -> c.replyTo().tell(partitionOpenFileTracker.reopen(c));
 
       case VolumeCommand.Initialize c ->
           change(
@@ -426,18 +425,8 @@ final class MetadataPartitionServer {
                       namespace.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
       case VolumeCommand.FindName c ->
           c.replyTo().tell(Result.ok(namespace.nameOf(c.inode(), c.directory(), c.cookie())));
-      case VolumeCommand.ReleaseOrphan c -> {
-        // Checked within the batch, since a client may open the file before then.
-        change(
-            QueuedMetadataChange.<Done>reclaiming(
-                n ->
-                    partitionOpenFileTracker.mayDelete(c.inode())
-                        ? n.unlinks().releaseOrphan(c.inode())
-                        : Result.failed(
-                            Errno.EAGAIN,
-                            "cannot delete unlinked file " + c.inode() + ": it may be open"),
-                c.replyTo()::tell));
-      }
+      case VolumeCommand.ReleaseOrphan c ->
+          c.refuse(Errno.EOPNOTSUPP, "only the Volume counts opens");
       case VolumeCommand.Destroy c ->
           throw new IllegalArgumentException(
               "internal error: only the volume's actor can handle " + c);
@@ -553,7 +542,7 @@ final class MetadataPartitionServer {
 
   /** Synced before the OSDs truncate, which cannot be undone. */
   private QueuedMetadataChange<AttributesAndLayout> truncate(VolumeCommand.BeginTruncate c) {
-    partitionOpenFileTracker.entityTakesOver(c.inode());
+
     return QueuedMetadataChange.reclaiming(
             n -> {
               if (sizes.isRunning(c.inode())) {

@@ -74,7 +74,7 @@ final class MetadataWriteBackHandler {
   }
 
   private boolean allowsWriteBack() {
-    return diskSpace.get() == DiskSpaceStatus.THERE && partitionOpenFileTracker.hasCapacity();
+    return diskSpace.get() == DiskSpaceStatus.THERE;
   }
 
   void claim(VolumeCommand.Claim c) {

@@ -11,7 +11,6 @@ import java.util.List;
  *
  * @param maxBatch operations committed together
  * @param maxPending operations that may wait; further ones are refused with EAGAIN
- * @param maxOpens opens that a Volume counts itself; File entities count further ones
  * @param maxConcurrentReaps files whose objects are deleted at a time
  * @param reapInterval how often failed deletions are retried
  * @param durability the default for volumes without their own setting
@@ -21,7 +20,6 @@ import java.util.List;
 public record MrcSettings(
     int maxBatch,
     int maxPending,
-    int maxOpens,
     int maxConcurrentReaps,
     Duration reapInterval,
     Duration leaseDuration,
@@ -64,7 +62,6 @@ public record MrcSettings(
     return new MrcSettings(
         c.getInt("max-batch"),
         c.getInt("max-pending"),
-        c.getInt("max-opens"),
         c.getInt("reap-at-once"),
         c.getDuration("reap-interval"),
         c.getDuration("lease-duration"),

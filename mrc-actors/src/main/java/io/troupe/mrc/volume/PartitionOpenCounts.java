@@ -1,7 +1,6 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.mrc.file.FileOpenCounts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -41,10 +40,9 @@ final class PartitionOpenCounts {
     }
   }
 
-  private final int limit;
   private final Consumer<ActorRef<SessionEvent>> watch;
   private final Consumer<ActorRef<SessionEvent>> unwatch;
-  private final Map<Long, FileOpenCounts> files = new HashMap<>();
+  private final Map<Long, Map<ActorRef<SessionEvent>, Integer>> files = new HashMap<>();
   private final Map<ActorRef<SessionEvent>, ClientState> clients = new HashMap<>();
   private final Map<ActorRef<SessionEvent>, ClientState> idle =
       new LinkedHashMap<>(16, 0.75f, true) {
@@ -55,25 +53,20 @@ final class PartitionOpenCounts {
           return size() > MAX_IDLE;
         }
       };
-  private int opens;
+
   private long lastClientId;
 
   /**
    * Creates an empty table.
    *
-   * @param limit the maximum number of opens
    * @param watch called on a session's first open
    * @param unwatch called on its last close
    */
   PartitionOpenCounts(
-      int limit, Consumer<ActorRef<SessionEvent>> watch, Consumer<ActorRef<SessionEvent>> unwatch) {
-    this.limit = limit;
+      Consumer<ActorRef<SessionEvent>> watch, Consumer<ActorRef<SessionEvent>> unwatch) {
+
     this.watch = watch;
     this.unwatch = unwatch;
-  }
-
-  boolean isFull() {
-    return opens >= limit;
   }
 
   boolean isOpen(long inode) {
@@ -82,19 +75,22 @@ final class PartitionOpenCounts {
 
   /** Whether no session other than the given one has the file open. */
   boolean isOpenOnlyBy(long inode, Optional<ActorRef<SessionEvent>> session) {
-    FileOpenCounts table = files.get(inode);
-    return table == null || (session.isPresent() && table.isOpenOnlyBy(session.get()));
+    Map<ActorRef<SessionEvent>, Integer> table = opensOf(inode);
+    return table.isEmpty() || (table.size() == 1 && session.filter(table::containsKey).isPresent());
+  }
+
+  private Map<ActorRef<SessionEvent>, Integer> opensOf(long inode) {
+    return files.getOrDefault(inode, Map.of());
   }
 
   boolean isHeldByAny(long inode, Predicate<ActorRef<SessionEvent>> sessionFilter) {
-    FileOpenCounts table = files.get(inode);
-    return table != null && table.isHeldByAny(sessionFilter);
+    return opensOf(inode).keySet().stream().anyMatch(sessionFilter);
   }
 
   List<Long> filesOf(ActorRef<SessionEvent> session) {
     return clients.containsKey(session)
         ? files.entrySet().stream()
-            .filter(e -> e.getValue().holds(session))
+            .filter(e -> e.getValue().containsKey(session))
             .map(Map.Entry::getKey)
             .toList()
         : List.of();
@@ -116,7 +112,6 @@ final class PartitionOpenCounts {
     ClientState client = of(session);
     int before = client.opens;
     client.opens += change;
-    opens += change;
     if (before == 0 && client.opens > 0) {
       idle.remove(session);
       clients.put(session, client);
@@ -129,8 +124,12 @@ final class PartitionOpenCounts {
   }
 
   void open(long inode, ActorRef<SessionEvent> session) {
-    files.computeIfAbsent(inode, i -> new FileOpenCounts()).open(session);
-    count(session, 1);
+    add(inode, session, 1);
+  }
+
+  private void add(long inode, ActorRef<SessionEvent> session, int opens) {
+    files.computeIfAbsent(inode, i -> new HashMap<>(2)).merge(session, opens, Integer::sum);
+    count(session, opens);
   }
 
   /**
@@ -167,25 +166,20 @@ final class PartitionOpenCounts {
 
   /** Raises the session's open count for the file to at least the given value. */
   void atLeast(long inode, ActorRef<SessionEvent> session, int times) {
-    FileOpenCounts table = files.computeIfAbsent(inode, i -> new FileOpenCounts());
-    int before = table.opens(session);
-    table.atLeast(session, times);
-    count(session, table.opens(session) - before);
+    add(inode, session, Math.max(0, times - opens(inode, session)));
   }
 
-  /** Opens that are counted here. */
   int opens(long inode, ActorRef<SessionEvent> session) {
-    FileOpenCounts table = files.get(inode);
-    return table == null ? 0 : table.opens(session);
+    return opensOf(inode).getOrDefault(session, 0);
   }
 
   /** Decrements the open count; false if the session has no open counted here. */
   boolean close(long inode, ActorRef<SessionEvent> session) {
-    FileOpenCounts table = files.get(inode);
-    if (table == null || !table.holds(session)) {
+    Map<ActorRef<SessionEvent>, Integer> table = opensOf(inode);
+    if (!table.containsKey(session)) {
       return false;
     }
-    table.close(session);
+    table.computeIfPresent(session, (s, opens) -> opens > 1 ? opens - 1 : null);
     if (table.isEmpty()) {
       files.remove(inode);
     }
@@ -203,7 +197,7 @@ final class PartitionOpenCounts {
     List<Long> free = new ArrayList<>();
     files.forEach(
         (inode, table) -> {
-          table.forget(session);
+          table.remove(session);
           if (table.isEmpty()) {
             free.add(inode);
           }

@@ -15,6 +15,7 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.file.MultiClientLockArbiter;
 import io.troupe.mrc.namespace.NamespaceReader;
 import java.time.Clock;
 import java.time.Duration;
@@ -23,17 +24,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Tracks a partition's open files. Opens are counted here up to a limit, and by the File entities
- * beyond it. An unlinked file is deleted when neither counts an open. After a restart the clients
- * report their open files, and every file counts as open until the {@link ReopenGracePeriod} ends.
+ * Tracks a partition's open files. An unlinked file is deleted at its last close. After a restart
+ * the clients report their open files, and every file counts as open until the {@link
+ * ReopenGracePeriod} ends.
  */
 final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHooks {
   /** Files released per batch when the grace is over. */
@@ -69,9 +68,6 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
 
   private List<VolumeCommand.Asked> blockedOpens = new ArrayList<>();
 
-  /** Files whose entities count opens, but whose flag is not committed yet. */
-  private final Set<Long> pendingEntityFlags = new HashSet<>();
-
   /** Unlinked files that are open here. They are deleted on their last close. */
   private final Set<Long> openOrphans = new HashSet<>();
 
@@ -101,8 +97,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     this.clock = clock;
     this.changes = changes;
     this.retry = retry;
-    this.openCounts =
-        new PartitionOpenCounts(settings.maxOpens(), context::watch, context::unwatch);
+    this.openCounts = new PartitionOpenCounts(context::watch, context::unwatch);
     this.clientSessionTable =
         new ClientSessionTable(
             partition, settings.sessions(), context, changes, new SessionCallbacks());
@@ -113,7 +108,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
             openCounts,
             clientSessionTable,
             grace,
-            this::entityMayCountOpens,
+            context::tellFile,
             lockRules);
   }
 
@@ -177,16 +172,9 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
     Result<AttributesAndLayout> described = namespace.describe(c.inode());
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
-        && d.xlocs().isPresent()) {
-      if (openCounts.isFull() && !retryDeduplicator.wasCounted(id)) {
-        markEntityCountsOpens(Set.of(c.inode()));
-        grace.forget(c.inode());
-        context.tellFile(c.inode(), new FileCommand.Open(c.session(), id, c.replyTo()));
-        return;
-      }
-      if (retryDeduplicator.tryCountOpen(id)) {
-        count(d.attributes(), c.session());
-      }
+        && d.xlocs().isPresent()
+        && retryDeduplicator.tryCountOpen(id)) {
+      count(d.attributes(), c.session());
     }
     c.replyTo().tell(described);
   }
@@ -202,13 +190,9 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       return Result.failed(Errno.EINVAL, "cannot open " + c.inodes().size() + " files at a time");
     }
     if (!retryDeduplicator.wasCounted(id)
-        && (openCounts.isFull()
-            || c.inodes().stream()
-                .anyMatch(
-                    i -> releasing.contains(i) || truncating.contains(i) || isBusy.test(i)))) {
-      return Result.failed(
-          Errno.EBUSY,
-          "cannot open the files as a batch: one is busy, or the MRC has too many open files");
+        && c.inodes().stream()
+            .anyMatch(i -> releasing.contains(i) || truncating.contains(i) || isBusy.test(i))) {
+      return Result.failed(Errno.EBUSY, "cannot open the files as a batch: one is busy");
     }
     List<AttributesAndLayout> files =
         c.inodes().stream()
@@ -270,8 +254,6 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         locks.closed(inode, session);
       }
       closed(inode);
-    } else if (entityMayCountOpens(inode)) {
-      context.tellFile(inode, new FileCommand.Close(session, context.ignoreRef()));
     }
   }
 
@@ -316,7 +298,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
 
   /** Whether it is certain that no session has the file open except that one and silent ones. */
   boolean hasNoOtherOpener(long inode, Optional<ActorRef<SessionEvent>> session) {
-    return !entityMayCountOpens(inode) && !mayBeInUse(inode, session);
+    return !mayBeInUse(inode, session);
   }
 
   /**
@@ -325,7 +307,6 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   boolean mayBeInUse(long inode, Optional<ActorRef<SessionEvent>> except) {
     return !grace.isOverFor(inode)
         || creating.contains(inode)
-        || pendingEntityFlags.contains(inode)
         || clientSessionTable.isReservedForActive(inode, except)
         || (!openCounts.isOpenOnlyBy(inode, except)
             && openCounts.isHeldByAny(
@@ -367,12 +348,6 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         c.replyTo().tell(Result.failed(Errno.EAGAIN, CLIENT_TIMED_OUT));
         return;
       }
-      long inode = created.file().attributes().inode();
-      if (openCounts.isFull()) {
-        CompletionStage<Result<CreateFileReply>> opened = openedByEntity(inode, c, id, result);
-        recalled.execute(() -> opened.thenAccept(c.replyTo()::tell));
-        return;
-      }
       retryDeduplicator.tryCountOpen(id);
       count(created.file().attributes(), c.opener().get());
     }
@@ -387,35 +362,12 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     return attempt.filter(a -> !a.again()).isPresent() && !creating.contains(inode);
   }
 
-  private CompletionStage<Result<CreateFileReply>> openedByEntity(
-      long inode,
-      VolumeCommand.CreateFile c,
-      Optional<OperationId> id,
-      Result<CreateFileReply> result) {
-    markEntityCountsOpens(Set.of(inode));
-    CompletionStage<Result<AttributesAndLayout>> opened =
-        context.askFile(inode, r -> new FileCommand.Open(c.opener().orElseThrow(), id, r));
-    return opened.handle(
-        (open, failure) ->
-            failure == null && open instanceof Result.Ok<AttributesAndLayout>
-                ? result
-                : Result.failed(Errno.EAGAIN, "the MRC's actor for the file does not answer"));
-  }
-
-  /** Whether more opens can be counted here. */
-  boolean hasCapacity() {
-    return !openCounts.isFull();
-  }
-
   /** Registers files that the current batch creates and that their holder has open. */
   void expectOpens(List<Long> inodes) {
     creating.addAll(inodes);
   }
 
-  /**
-   * Counts the opens of a committed backlog, even beyond the limit. Write-back then pauses until
-   * there is capacity.
-   */
+  /** Counts the opens of a committed backlog. */
   void backlogCommitted(
       VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> newlyCreated) {
     newlyCreated.forEach(grace::fileCreated);
@@ -439,10 +391,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
 
   @Override
   public boolean mayBeOpen(long inode) {
-    return !grace.isOver()
-        || isOpenOrReserved(inode)
-        || creating.contains(inode)
-        || pendingEntityFlags.contains(inode);
+    return !grace.isOver() || isOpenOrReserved(inode) || creating.contains(inode);
   }
 
   @Override
@@ -464,13 +413,10 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   @Override
   public void unlinked(long inode) {
     if (!grace.isOver()) {
-      if (!entityMayCountOpens(inode)) {
-        grace.deferOrphan(inode);
-      }
+      grace.deferOrphan(inode);
     } else if (isOpenOrReserved(inode)) {
       openOrphans.add(inode);
-    } else if (entityMayCountOpens(inode)) {
-      context.tellFile(inode, new FileCommand.Unlinked());
+
     } else {
       release(inode);
     }
@@ -489,104 +435,50 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     return grace.isOver() && !isOpenOrReserved(inode);
   }
 
-  /** Rechecks a remaining orphan, whose entity may have missed the unlink. */
+  /** Rechecks a remaining orphan, whose deletion may have been refused or interrupted. */
   void recheckOrphan(long inode) {
     if (namespace.isOrphan(inode) && !grace.isDeferred(inode)) {
       unlinked(inode);
     }
   }
 
-  // ---- File entities
-
-  /** Leaves a file to its entity, which is now involved and is notified of later events. */
-  void entityTakesOver(long inode) {
-    grace.forget(inode);
-  }
-
-  /** Records that these files' entities may count opens, so that an unlink consults them. */
-  private void markEntityCountsOpens(Set<Long> inodes) {
-    if (pendingEntityFlags.addAll(inodes)) {
-      changes.accept(
-          QueuedMetadataChange.<Done>reclaiming(
-              n -> {
-                inodes.forEach(n::markEntityCountsOpens);
-                return Result.ok(Done.DONE);
-              },
-              result -> {
-                if (result instanceof Result.Ok<Done>) {
-                  pendingEntityFlags.removeAll(inodes);
-                }
-              }));
-    }
-  }
-
-  private boolean entityMayCountOpens(long inode) {
-    return pendingEntityFlags.contains(inode) || namespace.entityCountsOpens(inode);
-  }
-
   // ---- after a restart
 
-  /** Restores a client's opens. Completes when the File entities have counted their share. */
-  CompletionStage<Result<Done>> reopen(VolumeCommand.Reopen c) {
+  /** Restores a client's opens. */
+  Result<Done> reopen(VolumeCommand.Reopen c) {
     if (!c.incarnation().equals(incarnation)
         || c.epoch() != clientSessionTable.epoch(c.session())) {
-      return CompletableFuture.completedFuture(staleIncarnation());
+      return staleIncarnation();
     }
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EINVAL, "too many files to reopen at once: " + c.files().size()));
+      return Result.failed(Errno.EINVAL, "too many files to reopen at once: " + c.files().size());
     }
-    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    Result<Done> result = Result.ok(Done.DONE);
     if (openCounts.acceptRound(c.session(), c.round())) {
-      for (SessionOpenCount f : c.files()) {
-        all = all.thenCombine(reopen(f, c.session()), PartitionOpenFileTracker::both);
+      for (SessionOpenCount open : c.files()) {
+        if (releasing.contains(open.inode())) {
+          result = Result.failed(Errno.EAGAIN, "file " + open.inode() + " is being deleted");
+        } else {
+          reopen(open, c.session());
+        }
       }
     }
-    return all;
+    return result;
   }
 
-  private static Result<Done> both(Result<Done> one, Result<Done> other) {
-    return one instanceof Result.Ok<Done> ? other : one;
-  }
-
-  /**
-   * Restores one file's opens. Those that an earlier Volume counted may now belong to the File
-   * entity, except for the ones already counted here.
-   */
-  private CompletionStage<Result<Done>> reopen(
-      SessionOpenCount open, ActorRef<SessionEvent> session) {
+  private void reopen(SessionOpenCount open, ActorRef<SessionEvent> session) {
     long inode = open.inode();
-    if (releasing.contains(inode)) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EAGAIN, "file " + inode + " is being deleted"));
-    }
     if (namespace.describe(inode) instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.xlocs().isPresent()) {
-      // Locks are released on the last close that is counted here. The entity's duplicate counts
-      // remain until the session ends, and at worst delay the deletion of an orphan.
-      if (!entityMayCountOpens(inode) || open.locks()) {
-        openCounts.atLeast(inode, session, open.opens());
-        clientSessionTable.opened(inode, session);
-        if (open.locks()) {
-          locks.reopened(inode, session, open.shares());
-        }
-        if (d.attributes().nlink() == 0) {
-          openOrphans.add(inode);
-        }
-        return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+      openCounts.atLeast(inode, session, open.opens());
+      clientSessionTable.opened(inode, session);
+      if (open.locks()) {
+        locks.reopened(inode, session, open.shares());
       }
-      int entityOpens = open.opens() - openCounts.opens(inode, session);
-      if (entityOpens > 0) {
-        grace.forget(inode);
-        CompletionStage<Result<Done>> reply =
-            context.askFile(inode, r -> new FileCommand.Reopened(session, entityOpens, r));
-        return reply.exceptionally(
-            e ->
-                Result.failed(
-                    Errno.EAGAIN, "the MRC's actor for file " + inode + " does not answer"));
+      if (d.attributes().nlink() == 0) {
+        openOrphans.add(inode);
       }
     }
-    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
   }
 
   /** Ends the grace period. Clients that have not reported have no open files. */

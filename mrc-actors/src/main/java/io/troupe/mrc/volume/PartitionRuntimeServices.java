@@ -14,7 +14,6 @@ import io.troupe.mrc.read.DirectoryEntryResolver;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -46,10 +45,6 @@ interface PartitionRuntimeServices extends DirectoryEntryResolver.RemotePartitio
 
   /** Sends a message to one of the partition's File entities. */
   void tellFile(long inode, FileCommand command);
-
-  /** Sends a request to one of the partition's File entities; fails if there is no reply. */
-  <T> CompletionStage<Result<T>> askFile(
-      long inode, Function<ActorRef<Result<T>>, FileCommand> command);
 
   /** Asks an OSD about one of the partition's files. Answers once, on this partition's thread. */
   void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer);

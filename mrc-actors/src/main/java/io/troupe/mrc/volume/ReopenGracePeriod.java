@@ -11,11 +11,11 @@ import java.util.Set;
  * The period after a Volume starts, in which clients notice the restart and report their open
  * files. Until it ends, every file counts as possibly open, and none is deleted with its last link.
  *
- * <p>Most files unlinked in this period are not open. They are tracked here, so that their File
- * entities need not be started.
+ * <p>Most files unlinked in this period are not open. They are tracked here, so that they can be
+ * deleted in batches when it ends.
  */
 final class ReopenGracePeriod {
-  /** About 6 MB. Further files take the slower path through their entities. */
+  /** About 6 MB. The reaper finds further files. */
   static final int MAX_TRACKED = 100_000;
 
   private final Set<Long> deferredOrphans = new LinkedHashSet<>();
@@ -45,7 +45,7 @@ final class ReopenGracePeriod {
     return ended || createdInodes.contains(inode);
   }
 
-  /** Tracks an unlinked file whose entity has no state. */
+  /** Tracks an unlinked file. */
   void deferOrphan(long inode) {
     if (!ended && deferredOrphans.size() < MAX_TRACKED) {
       deferredOrphans.add(inode);
@@ -56,7 +56,7 @@ final class ReopenGracePeriod {
     return deferredOrphans.contains(inode);
   }
 
-  /** Stops tracking a file, because it is deleted or its entity may now have state. */
+  /** Stops tracking a file, because it is deleted or known to be open. */
   void forget(long inode) {
     deferredOrphans.remove(inode);
   }

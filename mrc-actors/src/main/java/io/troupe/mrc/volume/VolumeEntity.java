@@ -17,6 +17,8 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.ProposalException;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
+import io.troupe.mrc.file.FileStateMapping;
+import io.troupe.mrc.file.MultiClientLockArbiter;
 import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
@@ -81,10 +83,7 @@ public final class VolumeEntity {
   /** From the reaper: requests a notification when all earlier commits are synced. */
   record SyncForReaper() implements VolumeCommand.Local {}
 
-  /**
-   * From the reaper: an orphan still exists. Only the Volume notifies the File entity, so that the
-   * message follows any opens that the Volume forwards.
-   */
+  /** From the reaper: an orphan still exists. */
   record RecheckOrphan(long inode) implements VolumeCommand.Local {}
 
   /** Starts the deletion of old stored outcomes. */
@@ -368,6 +367,11 @@ public final class VolumeEntity {
       case ActorBackedPartitionServices.SessionGone s ->
           server.runGuarded(() -> server.opens().forget(s.session()));
       case GraceOver g -> graceOver();
+      case FileStateMapping.StoreMigration m ->
+          server.change(
+              QueuedMetadataChange.<Done>reclaiming(
+                      n -> n.setMigration(m.inode(), m.goal()), m.replyTo()::tell)
+                  .synced());
       case Reaped r -> server.reaped(r.file());
       case RecheckOrphan n -> server.runGuarded(() -> server.opens().recheckOrphan(n.inode()));
       case SyncForReaper s ->

@@ -13,7 +13,6 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.FileMigrationProgress;
@@ -27,7 +26,6 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
-import io.troupe.sharding.Entities;
 import io.troupe.sharding.ShardedEntityIds;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the File entity against a scripted Volume and scripted OSDs. */
 final class FileEntityTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = EntityProbes.FILE_TIMEOUT;
   private static final OsdId FIRST = new OsdId(new UUID(7, 1));
   private static final OsdId SECOND = new OsdId(new UUID(7, 2));
   private static final ReplicaLocation REPLICA =
@@ -59,11 +57,11 @@ final class FileEntityTest {
   private static int files;
 
   private EntityProbes entityProbes;
-  private Entities entities;
+
   private FileId file;
   private ActorRef<FileCommand> entity;
   private TestProbe<Result<AttributesAndLayout>> answers;
-  private TestProbe<Result<Done>> closes;
+
   private TestProbe<SessionEvent> session;
 
   @BeforeAll
@@ -74,21 +72,12 @@ final class FileEntityTest {
   @BeforeEach
   void spawn() {
     entityProbes = new EntityProbes(node);
-    entities = entityProbes.entities();
+
     file = new FileId(new VolumeId(new UUID(3, 3)), 100 + ++files);
-    entity = entity();
+    entity = entityProbes.startFile(file, entityProbes.volume.ref());
     answers = node.probe();
-    closes = node.probe();
+
     session = node.probe();
-  }
-
-  private ActorRef<FileCommand> entity() {
-    return node.kit().spawn(FileEntity.create(file, entities, TIMEOUT, () -> new MasterEpoch(1)));
-  }
-
-  private void restart() {
-    node.kill(entity);
-    entity = entity();
   }
 
   // ---- requests and replies
@@ -118,10 +107,6 @@ final class FileEntityTest {
   /** A committed truncate of a file that no other client has open. */
   private Result<AttributesAndLayout> unsharedPendingTruncate(long size, int epoch, long cut) {
     return withPendingTruncate(size, epoch, cut).map(d -> d.withNoOtherOpener(true));
-  }
-
-  private void requestOpen(TestProbe<SessionEvent> opener) {
-    entity.tell(new FileCommand.Open(opener.ref(), Optional.empty(), answers.ref()));
   }
 
   private void describe(Result<AttributesAndLayout> answer) {
@@ -175,81 +160,24 @@ final class FileEntityTest {
         .isInstanceOfSatisfying(Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(errno));
   }
 
-  private void opened(TestProbe<SessionEvent> opener) {
-    requestOpen(opener);
-    describe(described(10, 0));
-    assertThat(answer()).isEqualTo(described(10, 0));
+  private void requestDescription() {
+    entity.tell(new FileCommand.FinishCut(answers.ref()));
   }
 
-  private void close(TestProbe<SessionEvent> holder) {
-    entity.tell(new FileCommand.Close(holder.ref(), closes.ref()));
-    closes.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
-  }
-
-  private void reportOpens(int opens) {
-    entity.tell(new FileCommand.Reopened(session.ref(), opens, closes.ref()));
-    closes.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
-  }
-
-  private void unlinked() {
-    entity.tell(new FileCommand.Unlinked());
-  }
-
-  /** Expects the entity to release the inode and stop. */
-  private void released() {
-    VolumeCommand.ReleaseOrphan r =
-        entityProbes.expectVolumeCommand(VolumeCommand.ReleaseOrphan.class);
-    assertThat(r.inode()).isEqualTo(file.inode());
-    r.replyTo().tell(DONE);
-    closes.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
-  }
-
-  /**
-   * Verifies that no release was sent, by checking that a new request is the Volume's next message.
-   */
-  private void notReleased() {
-    TestProbe<SessionEvent> other = node.probe();
-    requestOpen(other);
+  /** Verifies that a new request causes the Volume's next message. */
+  private void expectNoOtherVolumeCommand() {
+    requestDescription();
     describe(Result.failed(Errno.EIO));
     failsWith(Errno.EIO);
   }
 
-  // ---- open counts
-
-  @Test
-  void anUnlinkedFileThatNobodyHoldsIsReleased() {
-    unlinked();
-    released();
-  }
-
-  @Test
-  void anUnlinkedFileIsReleasedAtTheLastClose() {
-    TestProbe<SessionEvent> other = node.probe();
-    opened(session);
-    opened(session);
-    opened(other);
-    unlinked();
-    notReleased();
-
-    close(session);
-    notReleased();
-    close(other);
-    notReleased();
-    close(session);
-
-    released();
-  }
-
-  @Test
-  void aFileWithANameIsNotReleasedAtTheLastClose() {
-    opened(session);
-    close(session);
-
-    notReleased();
-  }
+  // ---- migrations
 
   /** Reports a migration, and confirms it when the entity checks that the report is current. */
-  private void moved(OsdId to, TestProbe<Result<FileLocationUpdateAck>> osd) {
+  private void moved(
+      OsdId to,
+      TestProbe<Result<FileLocationUpdateAck>> osd,
+      Result<FileLocationUpdateAck> commit) {
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
@@ -257,21 +185,32 @@ final class FileEntityTest {
     asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.of(to), true, 0)));
     VolumeCommand.Relocate r = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(r).isEqualTo(new VolumeCommand.Relocate(file.inode(), 1, FIRST, to, r.replyTo()));
-    r.replyTo().tell(Result.ok(new FileLocationUpdateAck(false)));
+    r.replyTo().tell(commit);
+    osd.expectMessage(MrcNodeFixture.TIMEOUT, commit);
   }
 
   @Test
   void sourceOsdMayDropRedirectAfterLastClose() {
     OsdId third = OsdId.ofSet(3);
     TestProbe<Result<FileLocationUpdateAck>> osd = node.probe();
-    opened(session);
+    moved(third, osd, Result.ok(new FileLocationUpdateAck(true)));
+    moved(third, osd, Result.ok(new FileLocationUpdateAck(false)));
+  }
 
-    moved(third, osd);
-    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new FileLocationUpdateAck(true)));
-    close(session);
-    moved(third, osd);
+  @Test
+  void refusedWriteIsReportedAndLosesNoRequest() {
+    moved(OsdId.ofSet(3), node.probe(), Result.failed(Errno.ENOENT));
 
-    osd.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new FileLocationUpdateAck(false)));
+    requestDescription();
+
+    VolumeCommand next =
+        entityProbes.volume.awaitAssert(
+            MrcNodeFixture.TIMEOUT,
+            () -> {
+              node.advanceTime(Duration.ofMillis(10));
+              return entityProbes.volume.receiveMessage(Duration.ofMillis(20));
+            });
+    assertThat(next).isInstanceOf(VolumeCommand.Describe.class);
   }
 
   @Test
@@ -283,264 +222,21 @@ final class FileEntityTest {
     asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.empty(), false, 0)));
 
     assertThat(osd.receiveMessage(MrcNodeFixture.TIMEOUT)).isInstanceOf(Result.Failed.class);
-    notReleased();
-  }
-
-  @Test
-  void extraCloseDoesNotAffectOtherSessions() {
-    TestProbe<SessionEvent> other = node.probe();
-    opened(other);
-    close(session);
-    unlinked();
-    close(session);
-
-    notReleased();
-    close(other);
-    released();
-  }
-
-  @Test
-  void retriedOpenCountsOnce() {
-    Optional<OperationId> operation = Optional.of(attempt.operation());
-    for (int i = 0; i < 2; i++) {
-      entity.tell(new FileCommand.Open(session.ref(), operation, answers.ref()));
-      describe(described(10, 0));
-      assertThat(answer()).isEqualTo(described(10, 0));
-    }
-    unlinked();
-    notReleased();
-
-    close(session);
-
-    released();
-  }
-
-  @Test
-  void retriedOpenCountsAfterFailedAttempt() {
-    Optional<OperationId> operation = Optional.of(attempt.operation());
-    for (int i = 0; i < 2; i++) {
-      entity.tell(new FileCommand.Open(session.ref(), operation, answers.ref()));
-    }
-    describe(Result.failed(Errno.EAGAIN, "the disk hangs"));
-    failsWith(Errno.EAGAIN);
-    describe(described(10, 0));
-    assertThat(answer()).isEqualTo(described(10, 0));
-
-    unlinked();
-    notReleased();
-
-    close(session);
-    released();
-  }
-
-  @Test
-  void repeatedOpenReportCountsOnce() {
-    opened(session);
-    reportOpens(2);
-    reportOpens(2);
-    reportOpens(1);
-    unlinked();
-    close(session);
-    notReleased();
-
-    close(session);
-
-    released();
-  }
-
-  @Test
-  void sessionEndReleasesReportedOpens() {
-    reportOpens(3);
-    unlinked();
-    notReleased();
-
-    session.stop();
-
-    released();
-  }
-
-  @Test
-  void reportedOpenOfUnlinkedFileSurvivesCrash() {
-    unlinked();
-    entityProbes
-        .expectVolumeCommand(VolumeCommand.ReleaseOrphan.class)
-        .replyTo()
-        .tell(Result.failed(Errno.EAGAIN, "not yet"));
-    reportOpens(1);
-    notReleased();
-
-    restart();
-
-    unlinked();
-    notReleased();
-    close(session);
-    released();
-  }
-
-  @Test
-  void failedOpenIsNotCounted() {
-    requestOpen(session);
-    describe(Result.failed(Errno.EIO, "no luck"));
-    failsWith(Errno.EIO);
-
-    unlinked();
-
-    released();
-  }
-
-  @Test
-  void anOpenThatFailsAfterTheUnlinkReleases() {
-    requestOpen(session);
-    unlinked();
-    describe(Result.failed(Errno.ENOENT));
-    failsWith(Errno.ENOENT);
-
-    released();
-  }
-
-  @Test
-  void openInProgressHoldsTheFile() {
-    requestOpen(session);
-    VolumeCommand.Describe d = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
-    unlinked();
-    d.replyTo().tell(described(10, 0));
-    assertThat(answer()).isEqualTo(described(10, 0));
-    notReleased();
-
-    close(session);
-
-    released();
-  }
-
-  @Test
-  void sessionEndReleasesItsOpens() {
-    TestProbe<SessionEvent> other = node.probe();
-    opened(session);
-    opened(session);
-    opened(other);
-    unlinked();
-    notReleased();
-
-    session.stop();
-    close(other);
-
-    released();
-  }
-
-  @Test
-  void failedReleaseIsRetriedOnNextUnlinkNotice() {
-    unlinked();
-    entityProbes
-        .expectVolumeCommand(VolumeCommand.ReleaseOrphan.class)
-        .replyTo()
-        .tell(Result.failed(Errno.EIO, "no luck"));
-
-    unlinked();
-
-    released();
-  }
-
-  // ---- restarts
-
-  @Test
-  void opensOfUnlinkedFileSurviveCrash() {
-    TestProbe<SessionEvent> other = node.probe();
-    opened(session);
-    opened(session);
-    opened(other);
-    unlinked();
-    close(other);
-    notReleased();
-
-    restart();
-
-    unlinked();
-    notReleased();
-    close(session);
-    notReleased();
-    close(session);
-    released();
-  }
-
-  @Test
-  void openAfterUnlinkSurvivesCrash() {
-    opened(session);
-    unlinked();
-    opened(session);
-    close(session);
-    TestProbe<SessionEvent> other = node.probe();
-    opened(other);
-    close(session);
-    notReleased();
-
-    restart();
-
-    unlinked();
-    notReleased();
-    close(other);
-    released();
-  }
-
-  @Test
-  void opensOfEndedSessionAreDroppedAfterCrash() {
-    opened(session);
-    unlinked();
-    notReleased();
-    node.kill(entity);
-    session.stop();
-
-    entity = entity();
-    unlinked();
-
-    released();
-  }
-
-  @Test
-  void opensSurvivePassivation() {
-    opened(session);
-    entity.tell(new FileEntity.Stop());
-    closes.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
-    entity = entity();
-
-    unlinked();
-    notReleased();
-    close(session);
-
-    released();
-  }
-
-  @Test
-  void releaseClearsPersistedOpens() {
-    opened(session);
-    unlinked();
-    notReleased();
-    close(session);
-    released();
-
-    entity = entity();
-    unlinked();
-
-    released();
+    expectNoOtherVolumeCommand();
   }
 
   @Test
   void pendingRequestsAreAnsweredBeforeStop() {
-    TestProbe<SessionEvent> other = node.probe();
-    requestOpen(session);
-    requestOpen(other);
+    truncate(1);
+    requestDescription();
     entity.tell(new FileEntity.Stop());
 
     describe(Result.failed(Errno.EIO));
     failsWith(Errno.EIO);
     describe(described(10, 0));
-    assertThat(answer()).isEqualTo(described(10, 0));
-    closes.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
 
-    entity = entity();
-    unlinked();
-    notReleased();
-    close(other);
-    released();
+    assertThat(answer()).isEqualTo(described(10, 0));
+    answers.expectTerminated(entity, MrcNodeFixture.TIMEOUT);
   }
 
   // ---- truncates
@@ -605,7 +301,7 @@ final class FileEntityTest {
     expectOsdTruncates(1, 0, DONE, Result.failed(Errno.EBUSY, "away"));
 
     failsWith(Errno.EAGAIN);
-    notReleased();
+    expectNoOtherVolumeCommand();
   }
 
   @Test
@@ -628,7 +324,7 @@ final class FileEntityTest {
     node.advanceTime(TIMEOUT);
 
     failsWith(Errno.EAGAIN);
-    notReleased(); // the Volume got no further request
+    expectNoOtherVolumeCommand();
   }
 
   @Test
@@ -749,60 +445,28 @@ final class FileEntityTest {
   }
 
   @Test
-  void aVolumeThatDoesNotAnswerFailsTheOpen() {
-    requestOpen(session);
+  void aVolumeThatDoesNotAnswerFailsTheRequest() {
+    requestDescription();
     entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
 
     node.advanceTime(TIMEOUT);
 
     failsWith(Errno.EIO);
-    unlinked();
-    released();
   }
 
   @Test
-  void anOpenWaitsForTheTruncateBefore() {
-    truncate(100);
-    requestOpen(session);
-    answerProbes();
-    begin(100, withPendingTruncate(100, 1, 100));
-    expectOsdTruncates(1, 100, DONE, DONE);
-    end(1, 100);
-    describe(described(100, 1));
-
-    assertThat(answer()).isEqualTo(described(100, 1));
-    assertThat(answer()).isEqualTo(described(100, 1));
-  }
-
-  @Test
-  void requestsBeyondQueueLimitAreRefusedAndNotCounted() {
-    TestProbe<Result<AttributesAndLayout>> refused = node.probe();
-    requestOpen(session);
+  void requestsBeyondQueueLimitAreRefused() {
+    requestDescription();
     VolumeCommand.Describe first = entityProbes.expectVolumeCommand(VolumeCommand.Describe.class);
     for (int i = 0; i < 1_024; i++) {
-      requestOpen(session);
+      requestDescription();
     }
 
-    entity.tell(new FileCommand.Open(session.ref(), Optional.empty(), refused.ref()));
-    entity.tell(
-        new FileCommand.Truncate(
-            attempt, 0, Optional.of(session.ref()), 0, refused.ref(), Optional.empty(), 0));
+    truncate(0);
 
-    for (int i = 0; i < 2; i++) {
-      assertThat(refused.receiveMessage(MrcNodeFixture.TIMEOUT))
-          .isInstanceOfSatisfying(
-              Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EAGAIN));
-    }
+    failsWith(Errno.EAGAIN);
     first.replyTo().tell(described(10, 0));
-    answer();
-    for (int i = 0; i < 1_024; i++) {
-      describe(described(10, 0));
-      answer();
-    }
-    unlinked();
-    for (int i = 0; i < 1_025; i++) {
-      close(session);
-    }
-    released();
+    assertThat(answers.receiveSeveralMessages(1_025, MrcNodeFixture.TIMEOUT))
+        .containsOnly(described(10, 0));
   }
 }

@@ -77,7 +77,13 @@ final class FileMigrationDriverTest {
   void begin() {
     entityProbes = new EntityProbes(node);
     TruncateCoordinator file =
-        new TruncateCoordinator(FILE, entityProbes.entities(), Duration.ofSeconds(30));
+        new TruncateCoordinator(
+            FILE,
+            new ActorBackedFileServices(
+                node.system(),
+                entityProbes.startFile(FILE, entityProbes.volume.ref()),
+                entityProbes.entities()),
+            Duration.ofSeconds(30));
     fileMigrationDriver =
         new FileMigrationDriver(
             file,

@@ -32,13 +32,13 @@ class FileSizeLocationUpdaterTest {
   @Test
   void truncateSupersedesPendingOneWithTheSmallerSize() {
     volume.grow(file, 10_000);
-    volume.commit(n -> n.beginTruncate(file, 700, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 700, Long.MAX_VALUE, Optional.empty()));
 
-    volume.commit(n -> n.beginTruncate(file, 9_000, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 9_000, Long.MAX_VALUE, Optional.empty()));
     assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(2, 700));
     assertThat(attributes().sizeBytes()).isEqualTo(9_000);
 
-    volume.commit(n -> n.beginTruncate(file, 5, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 5, Long.MAX_VALUE, Optional.empty()));
     assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(3, 5));
   }
 
@@ -49,14 +49,14 @@ class FileSizeLocationUpdaterTest {
     assertThat(gaplessAfterReport(0, 400, Optional.of(300L))).isEqualTo(200);
     assertThat(gaplessAfterReport(0, 500, Optional.of(0L))).isEqualTo(200);
 
-    volume.commit(n -> n.beginTruncate(file, 150, 0));
+    volume.commit(n -> n.sizes().beginTruncate(file, 150, 0, Optional.empty()));
     assertThat(gaplessAfterReport(1, 160, Optional.of(150L))).isEqualTo(160);
   }
 
   @Test
   void aClientThatMayHavePunchedHolesResetsTheGaplessLengthInAnyEpoch() {
     assertThat(gaplessAfterReport(0, 100, Optional.of(0L))).isEqualTo(100);
-    volume.commit(n -> n.beginTruncate(file, 50, 0));
+    volume.commit(n -> n.sizes().beginTruncate(file, 50, 0, Optional.empty()));
     volume.commit(n -> n.endTruncate(file, 1));
 
     assertThat(gaplessAfterReport(0, 100, Optional.empty())).isZero();
@@ -79,7 +79,7 @@ class FileSizeLocationUpdaterTest {
   void extensionWithoutWritersDiscardsDataBeyondOldSize() {
     volume.grow(file, 4_096);
 
-    volume.commit(n -> n.beginTruncate(file, 16_384, 0));
+    volume.commit(n -> n.sizes().beginTruncate(file, 16_384, 0, Optional.empty()));
 
     assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(1, 4_096));
     assertThat(attributes().sizeBytes()).isEqualTo(16_384);
@@ -89,7 +89,7 @@ class FileSizeLocationUpdaterTest {
   void extensionKeepsUnreportedWrites() {
     volume.grow(file, 4_096);
 
-    volume.commit(n -> n.beginTruncate(file, 16_384, 9_000));
+    volume.commit(n -> n.sizes().beginTruncate(file, 16_384, 9_000, Optional.empty()));
 
     assertThat(pendingTruncate()).isEqualTo(new PendingTruncate(1, 9_000));
   }
@@ -97,7 +97,7 @@ class FileSizeLocationUpdaterTest {
   @Test
   void staleReportWaitsForPendingTruncate() {
     volume.grow(file, 10_000);
-    volume.commit(n -> n.beginTruncate(file, 0, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 0, Long.MAX_VALUE, Optional.empty()));
 
     volume.assertRefused(
         Errno.EAGAIN,
@@ -107,7 +107,7 @@ class FileSizeLocationUpdaterTest {
   @Test
   void laterWriteKeepsPendingTruncateSize() {
     volume.grow(file, 10_000);
-    volume.commit(n -> n.beginTruncate(file, 0, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 0, Long.MAX_VALUE, Optional.empty()));
 
     volume.grow(file, 5_000);
 
@@ -117,9 +117,9 @@ class FileSizeLocationUpdaterTest {
 
   @Test
   void endOfOlderTruncateKeepsNewerOnePending() {
-    volume.commit(n -> n.beginTruncate(file, 1, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 1, Long.MAX_VALUE, Optional.empty()));
     volume.commit(n -> n.endTruncate(file, 1));
-    volume.commit(n -> n.beginTruncate(file, 2, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 2, Long.MAX_VALUE, Optional.empty()));
 
     volume.commit(n -> n.endTruncate(file, 1));
 
@@ -129,7 +129,7 @@ class FileSizeLocationUpdaterTest {
   @Test
   void reportFromBeforeTruncateIsIgnored() {
     volume.grow(file, 10_000);
-    volume.commit(n -> n.beginTruncate(file, 0, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 0, Long.MAX_VALUE, Optional.empty()));
     volume.commit(n -> n.endTruncate(file, 1));
     Attributes before = attributes();
 
@@ -231,7 +231,7 @@ class FileSizeLocationUpdaterTest {
             .file()
             .attributes()
             .inode();
-    volume.commit(n -> n.beginTruncate(program, 0, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(program, 0, Long.MAX_VALUE, Optional.empty()));
     FileTime truncated = volume.now();
     volume.commit(n -> n.endTruncate(program, 1));
 
@@ -282,7 +282,7 @@ class FileSizeLocationUpdaterTest {
     volume.grow(volume.file("other"), 500);
     assertThat(volume.usedBytes()).isEqualTo(10_500);
 
-    volume.commit(n -> n.beginTruncate(file, 3_000, Long.MAX_VALUE));
+    volume.commit(n -> n.sizes().beginTruncate(file, 3_000, Long.MAX_VALUE, Optional.empty()));
     assertThat(volume.usedBytes()).isEqualTo(3_500);
   }
 

@@ -171,7 +171,9 @@ class NamespaceInvalidInputTest {
         n -> n.attributes().setAttributes(MISSING_INODE, AttributeChange.NONE.withMode(0)));
     volume.assertRefused(
         Errno.ENOENT, n -> n.sizes().reportSize(MISSING_INODE, 0, 1, t, true, Optional.empty()));
-    volume.assertRefused(Errno.ENOENT, n -> n.beginTruncate(MISSING_INODE, 0, Long.MAX_VALUE));
+    volume.assertRefused(
+        Errno.ENOENT,
+        n -> n.sizes().beginTruncate(MISSING_INODE, 0, Long.MAX_VALUE, Optional.empty()));
     volume.assertRefused(Errno.ENOENT, n -> n.endTruncate(MISSING_INODE, 1));
     volume.assertRefused(
         Errno.ENOENT, n -> n.xattrs().setXattr(MISSING_INODE, name, new byte[1], XattrMode.SET));
@@ -195,15 +197,19 @@ class NamespaceInvalidInputTest {
             Errno.EFBIG);
     bad.forEach(
         (size, errno) -> {
-          volume.assertRefused(errno, n -> n.beginTruncate(file, size, Long.MAX_VALUE));
+          volume.assertRefused(
+              errno, n -> n.sizes().beginTruncate(file, size, Long.MAX_VALUE, Optional.empty()));
           volume.assertRefused(
               errno, n -> n.sizes().reportSize(file, 0, size, t, true, Optional.empty()));
         });
     for (long size : new long[] {-1, 0, 5, Long.MAX_VALUE}) {
-      volume.assertRefused(Errno.EISDIR, n -> n.beginTruncate(directory, size, Long.MAX_VALUE));
+      volume.assertRefused(
+          Errno.EISDIR,
+          n -> n.sizes().beginTruncate(directory, size, Long.MAX_VALUE, Optional.empty()));
       volume.assertRefused(
           Errno.EISDIR, n -> n.sizes().reportSize(directory, 0, size, t, true, Optional.empty()));
-      volume.assertRefused(Errno.EINVAL, n -> n.beginTruncate(link, size, Long.MAX_VALUE));
+      volume.assertRefused(
+          Errno.EINVAL, n -> n.sizes().beginTruncate(link, size, Long.MAX_VALUE, Optional.empty()));
       volume.assertRefused(
           Errno.EINVAL, n -> n.sizes().reportSize(link, 0, size, t, true, Optional.empty()));
     }

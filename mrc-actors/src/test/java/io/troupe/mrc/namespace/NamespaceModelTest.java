@@ -256,7 +256,9 @@ class NamespaceModelTest {
         }
         case BEGIN_TRUNCATE ->
             assertSameResult(
-                op, real.beginTruncate(x, size, Long.MAX_VALUE), model.beginTruncate(x, size));
+                op,
+                real.sizes().beginTruncate(x, size, Long.MAX_VALUE, Optional.empty()),
+                model.beginTruncate(x, size));
         case END_TRUNCATE ->
             assertSameResult(op, real.endTruncate(x, epoch), model.endTruncate(x, epoch));
         case SET_XATTR -> {

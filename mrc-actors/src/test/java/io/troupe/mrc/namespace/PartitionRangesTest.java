@@ -25,6 +25,7 @@ import io.troupe.mrc.PartitionKeyRanges;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import net.jqwik.api.Arbitraries;
@@ -206,12 +207,12 @@ class PartitionRangesTest {
           case RENAME -> n.renames().rename(x, name, y, NAMES.getFirst(), RenameMode.REPLACE);
           case SIZE ->
               n.sizes().reportSize(x, 0, 10_000, Optional.of(now), false, Optional.empty());
-          case TRUNCATE -> n.beginTruncate(x, 10, Long.MAX_VALUE);
+          case TRUNCATE -> n.sizes().beginTruncate(x, 10, Long.MAX_VALUE, Optional.empty());
           case SET_XATTR -> n.xattrs().setXattr(x, name, new byte[] {1}, XattrMode.SET);
           case REMOVE_XATTR -> n.xattrs().removeXattr(x, name);
           case HAND -> {
-            n.markEntityCountsOpens(x);
-            yield x;
+            n.markLocked(x, true);
+            yield n.setMigration(x, OptionalInt.of(3));
           }
           case RELEASE -> n.unlinks().releaseOrphan(x);
           case ONCE ->

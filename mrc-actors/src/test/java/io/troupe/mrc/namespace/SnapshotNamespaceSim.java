@@ -222,7 +222,7 @@ final class SnapshotNamespaceSim {
       case 17 ->
           change(n -> n.attributes().setAttributes(inode, AttributeChange.NONE.withMode(number)));
       case 18 ->
-          change(n -> n.beginTruncate(inode, number, 0))
+          change(n -> n.sizes().beginTruncate(inode, number, 0, Optional.empty()))
               .ifPresent(f -> change(n -> n.endTruncate(inode, f.attributes().truncateEpoch())));
       default ->
           plain

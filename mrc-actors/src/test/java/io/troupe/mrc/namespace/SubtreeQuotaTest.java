@@ -161,8 +161,12 @@ final class SubtreeQuotaTest {
 
     assertThat(balance(Account.ofUser(7)).used()).isEqualTo(new Amount(10, 1));
     assertThat(balance(Account.ofUser(0)).used()).isEqualTo(new Amount(0, 2));
-    volume.assertRefused(Errno.EDQUOT, n -> n.beginTruncate(file, 11, 0));
-    assertThat(volume.commit(n -> n.beginTruncate(file, 9, 0)).attributes().sizeBytes())
+    volume.assertRefused(Errno.EDQUOT, n -> n.sizes().beginTruncate(file, 11, 0, Optional.empty()));
+    assertThat(
+            volume
+                .commit(n -> n.sizes().beginTruncate(file, 9, 0, Optional.empty()))
+                .attributes()
+                .sizeBytes())
         .isEqualTo(9);
   }
 
@@ -236,10 +240,10 @@ final class SubtreeQuotaTest {
     long file = volume.file("f");
     volume.commit(n -> n.vouchers().preallocate(file, 60));
 
-    volume.commit(n -> n.beginTruncate(file, 10, 0));
+    volume.commit(n -> n.sizes().beginTruncate(file, 10, 0, Optional.empty()));
     assertThat(balance(Account.VOLUME).consumed().bytes()).isEqualTo(60);
 
-    volume.commit(n -> n.beginTruncate(file, 20, 20));
+    volume.commit(n -> n.sizes().beginTruncate(file, 20, 20, Optional.empty()));
     assertThat(balance(Account.VOLUME).consumed().bytes()).isEqualTo(20);
   }
 
@@ -252,13 +256,14 @@ final class SubtreeQuotaTest {
     volume.assertRefused(Errno.EDQUOT, n -> n.vouchers().preallocate(file, 101));
     volume.commit(n -> n.vouchers().preallocate(file, 60));
     volume.commit(n -> Result.ok(n.vouchers().sweep(file, false)));
-    volume.assertRefused(Errno.EDQUOT, n -> n.beginTruncate(other, 41, 0));
+    volume.assertRefused(
+        Errno.EDQUOT, n -> n.sizes().beginTruncate(other, 41, 0, Optional.empty()));
     volume.grow(other, 40);
     volume.commit(n -> n.vouchers().issue(writer(file, 1, 1), 60, 0));
     volume.grow(file, 10);
     assertThat(balance(Account.VOLUME).consumed().bytes()).isEqualTo(100);
 
-    volume.commit(n -> n.beginTruncate(file, 10, 0));
+    volume.commit(n -> n.sizes().beginTruncate(file, 10, 0, Optional.empty()));
     assertThat(balance(Account.VOLUME).consumed().bytes()).isEqualTo(50);
   }
 }

@@ -63,7 +63,6 @@ final class CrossPartitionHandlerTest {
       MrcSettingsFixtures.create(
           256,
           100,
-          100,
           2,
           Duration.ofSeconds(10),
           Duration.ofSeconds(15),

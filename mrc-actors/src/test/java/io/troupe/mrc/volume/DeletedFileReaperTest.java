@@ -48,7 +48,7 @@ final class DeletedFileReaperTest {
   private static final Duration TICK = Duration.ofSeconds(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final MrcSettings SETTINGS =
-      MrcSettingsFixtures.create(256, 100, 100, 2, TICK, Duration.ofSeconds(15), TIMEOUT, 10, 10);
+      MrcSettingsFixtures.create(256, 100, 2, TICK, Duration.ofSeconds(15), TIMEOUT, 10, 10);
   private static final OsdId FIRST = new OsdId(new UUID(7, 1));
   private static final OsdId SECOND = new OsdId(new UUID(7, 2));
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(3, 3)), 0);
@@ -474,7 +474,7 @@ final class DeletedFileReaperTest {
         reaper(
             alwaysSyncedVolume(),
             MrcSettingsFixtures.create(
-                256, 100, 100, 100, TICK, Duration.ofSeconds(15), TIMEOUT, 10, 10));
+                256, 100, 100, TICK, Duration.ofSeconds(15), TIMEOUT, 10, 10));
     return Stream.generate(() -> garbage(FIRST)).limit(DeletedFileReaper.MIN_BULK_DELETE).toList();
   }
 

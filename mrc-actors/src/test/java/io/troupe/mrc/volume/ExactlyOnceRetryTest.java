@@ -58,7 +58,7 @@ final class ExactlyOnceRetryTest {
   void spawn() {
     volume =
         VolumeEntityFixture.serving(
-            node, VolumeEntityFixture.settings(80, 10, MetadataDurability.ALWAYS));
+            node, VolumeEntityFixture.settings(80, MetadataDurability.ALWAYS));
   }
 
   private static VolumeCommand once(int slot, long number, VolumeCommand.Repeatable change) {

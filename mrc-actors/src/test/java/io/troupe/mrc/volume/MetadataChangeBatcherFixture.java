@@ -37,7 +37,6 @@ final class MetadataChangeBatcherFixture {
       MrcSettingsFixtures.create(
           256,
           10_000,
-          100,
           2,
           Duration.ofSeconds(10),
           Duration.ofSeconds(3),

@@ -10,7 +10,6 @@ public final class MrcSettingsFixtures {
   public static MrcSettings create(
       int maxBatch,
       int maxPending,
-      int maxOpens,
       int maxConcurrentReaps,
       Duration reapInterval,
       Duration leaseDuration,
@@ -20,7 +19,6 @@ public final class MrcSettingsFixtures {
     return new MrcSettings(
         maxBatch,
         maxPending,
-        maxOpens,
         maxConcurrentReaps,
         reapInterval,
         leaseDuration,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -15,9 +16,14 @@ import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.file.LockUpdate;
+import io.troupe.mrc.file.MultiClientLockArbiter;
+import io.troupe.mrc.file.PublishedLocks;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -25,15 +31,17 @@ import java.util.stream.LongStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.Test;
 
-/** Tests clients' lock reports to a Volume, and its replies. */
+/** Tests clients' lock reports to a Volume and its Files, and their replies. */
 final class MultiClientLockArbiterTest {
   private static final long A = 1;
   private static final long B = 2;
   private static final Lock LOCK = new Lock(new LockOwner(0, 1, false), 1, true, 0, 9, 1);
   private static final FileLockRequest REQUEST = new FileLockRequest(1, LOCK, true);
 
-  private final PartitionOpenCounts opens = new PartitionOpenCounts(100, s -> {}, s -> {});
+  private final PartitionOpenCounts opens = new PartitionOpenCounts(s -> {}, s -> {});
   private final FileLockCoordinator claims;
+  private final Map<PublishedLocks, MultiClientLockArbiter> files = new HashMap<>();
+  private boolean losesUpdates;
 
   MultiClientLockArbiterTest() {
     ReopenGracePeriod grace = new ReopenGracePeriod();
@@ -45,8 +53,23 @@ final class MultiClientLockArbiterTest {
             opens,
             new NoDurableSessionsStub(),
             grace,
-            inode -> false,
+            this::tellFile,
             EnumSet.allOf(MultiClientLockArbiter.LockSafetyRule.class));
+  }
+
+  private void tellFile(long inode, LockUpdate update) {
+    if (losesUpdates) {
+      update
+          .request()
+          .ifPresent(
+              c ->
+                  ((VolumeCommand.TellLocks) c).replyTo().tell(Result.ok(FileLockReply.UNSETTLED)));
+      return;
+    }
+    FileId file = new FileId(new VolumeId(new UUID(0, 1)), inode);
+    files
+        .computeIfAbsent(update.published(), p -> new MultiClientLockArbiter(file, p))
+        .apply(update);
   }
 
   private static final class InMemoryLockMarkers implements FileLockCoordinator.LockMarkers {
@@ -198,5 +221,57 @@ final class MultiClientLockArbiterTest {
     assertThat(other.finds(A))
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ENOLCK));
+  }
+
+  @Test
+  void passivatedFileKeepsItsLocks() {
+    Client one = new Client(A);
+    Client other = new Client(A);
+    one.reports(A, List.of(), REQUEST);
+
+    files.clear();
+
+    assertThat(other.reports(A, List.of(), REQUEST).waiting()).containsExactly(1L);
+    assertThat(one.reports(A, List.of(), REQUEST).granted()).containsExactly(1L);
+  }
+
+  @Test
+  void nothingIsGrantedWhileAFirstReportIsLost() {
+    Client one = new Client(A);
+    Client other = new Client(A);
+    one.claims(A, true);
+
+    losesUpdates = true;
+    one.reports(A, List.of(LOCK));
+    losesUpdates = false;
+
+    assertThat(other.reports(A, List.of(), REQUEST)).isEqualTo(FileLockReply.UNSETTLED);
+    assertThat(one.session.hasMessages()).isTrue();
+  }
+
+  @Test
+  void lostCloseCausesNoDeadlockAndIsMadeUpFor() {
+    Client one = new Client(A, B);
+    Client other = new Client(A, B);
+    one.reports(A, List.of(LOCK));
+    other.reports(B, List.of(LOCK));
+    other.reports(A, List.of(), REQUEST);
+
+    losesUpdates = true;
+    claims.closed(A, one.session.getRef());
+    losesUpdates = false;
+
+    assertThat(one.reports(B, List.of(), REQUEST).waiting()).containsExactly(1L);
+    assertThat(other.reports(A, List.of(), REQUEST).granted()).containsExactly(1L);
+  }
+
+  @Test
+  void locksOfOneClientStartNoFile() {
+    Client one = new Client(A);
+
+    one.claims(A, true);
+    claims.closed(A, one.session.getRef());
+
+    assertThat(files).isEmpty();
   }
 }

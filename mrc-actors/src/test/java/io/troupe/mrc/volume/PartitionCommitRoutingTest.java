@@ -2,12 +2,9 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.session.SessionEvent;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
@@ -16,15 +13,12 @@ import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.pekko.RecordChange;
-import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.PartitionKeyRanges;
-import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.journal.MetadataBatchCommitter;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
 import io.troupe.mrc.namespace.MetadataTableId;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,7 +28,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -106,18 +99,16 @@ final class PartitionCommitRoutingTest {
           .route(id -> Optional.of(new RecordingRoute(node.store(), id, persisted)));
       for (PartitionId partition : List.of(FIRST, OTHER)) {
         commit(node, partition);
-        persistFileState(node, partition);
-        for (String entity : List.of("Volume|", "File|")) {
-          Persisted found =
-              Objects.requireNonNull(
-                  persisted.poll(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS), entity);
-          assertThat(found.id()).startsWith(entity);
-          assertThat(RangeOwnershipCheck.isOf(partition, found.batch()))
-              .as("%s", found.id())
-              .isTrue();
-          PartitionId other = partition.equals(FIRST) ? OTHER : FIRST;
-          assertThat(RangeOwnershipCheck.isOf(other, found.batch())).isFalse();
-        }
+        String entity = "Volume|"; // its batches also carry the changes of Files
+        Persisted found =
+            Objects.requireNonNull(
+                persisted.poll(MrcNodeFixture.TIMEOUT.toSeconds(), TimeUnit.SECONDS), entity);
+        assertThat(found.id()).startsWith(entity);
+        assertThat(RangeOwnershipCheck.isOf(partition, found.batch()))
+            .as("%s", found.id())
+            .isTrue();
+        PartitionId other = partition.equals(FIRST) ? OTHER : FIRST;
+        assertThat(RangeOwnershipCheck.isOf(other, found.batch())).isFalse();
       }
     }
   }
@@ -134,21 +125,5 @@ final class PartitionCommitRoutingTest {
                 new SyncedMetadataBatchEvent(new MasterEpoch(1), List.of(change), false)));
     probe.expectMessage(MrcNodeFixture.TIMEOUT, new MetadataBatchCommitter.Recovered(0));
     probe.expectMessage(MrcNodeFixture.TIMEOUT, new MetadataBatchCommitter.Committed());
-  }
-
-  /** Makes the entity of an unlinked file persist its open counts. */
-  private static void persistFileState(MrcNodeFixture node, PartitionId partition) {
-    long inode = ((long) partition.number() << PartitionId.INODE_BITS) + 77;
-    TestProbe<SessionEvent> session = node.probe();
-    ActorRef<FileCommand> file =
-        node.kit()
-            .spawn(
-                FileEntity.create(
-                    new FileId(partition.volume(), inode),
-                    new EntityProbes(node).entities(),
-                    Duration.ofSeconds(5),
-                    () -> new MasterEpoch(1)));
-    file.tell(new FileCommand.Reopened(session.ref(), 1, node.system().ignoreRef()));
-    file.tell(new FileCommand.Unlinked());
   }
 }

@@ -44,10 +44,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests open counts and the deletion of unlinked files. */
 final class PartitionOpenFileTrackerTest {
-  private static final int MAX_OPENS = 3;
+
   private static final long HOLDER = 7;
   private static final MrcSettings SETTINGS =
-      VolumeEntityFixture.settings(80, MAX_OPENS, MetadataDurability.ALWAYS);
+      VolumeEntityFixture.settings(80, MetadataDurability.ALWAYS);
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
@@ -80,8 +80,8 @@ final class PartitionOpenFileTrackerTest {
 
     clients.close(a, other);
     clients.close(a, session);
-    // A release request from a caller that does not know of the open.
-    volume.<Done>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
+    volume.tell(new VolumeEntity.RecheckOrphan(a));
+    volume.<Done>askOk(VolumeCommand.Sync::new);
     clients.assertDeletedOnClose(a, session);
     volume.probes().file.expectNoMessage(Duration.ZERO);
   }
@@ -330,39 +330,6 @@ final class PartitionOpenFileTrackerTest {
   }
 
   @Test
-  void fileEntityCountsOpensBeyondLimit() {
-    TestProbe<SessionEvent> session = node.probe();
-    long a = clients.createAndOpen("a", session);
-    clients.open(a, session);
-    clients.open(a, session);
-
-    volume.tell(
-        new VolumeCommand.OpenFile(
-            a, session.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
-    volume.probes().expectFileCommand(FileCommand.Open.class);
-    TestProbe<Result<CreateFileReply>> creates = node.probe();
-    volume.tell(
-        new VolumeCommand.CreateFile(
-            ROOT,
-            Name.of("b"),
-            0644,
-            Caller.ROOT,
-            false,
-            Optional.of(session.ref()),
-            creates.ref()));
-    FileCommand.Open counted = volume.probes().expectFileCommand(FileCommand.Open.class);
-    assertThat(counted.session()).isEqualTo(session.ref());
-    creates.expectNoMessage(Duration.ZERO);
-    long b = volume.lookup("b").orThrow().inode();
-    counted.replyTo().tell(volume.ask(r -> new VolumeCommand.Describe(b, r)));
-    creates.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow();
-
-    clients.close(a, session);
-    clients.open(b, session);
-    volume.probes().file.expectNoMessage(Duration.ZERO);
-  }
-
-  @Test
   void theOpensOfASessionEndWithIt() {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
@@ -379,12 +346,10 @@ final class PartitionOpenFileTrackerTest {
   @Test
   void onlyRegularFilesAreCounted() {
     TestProbe<SessionEvent> session = node.probe();
-    for (int i = 0; i < MAX_OPENS + 1; i++) {
-      AttributesAndLayout root =
-          volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r));
-      assertThat(root.xlocs()).isEmpty();
-    }
-    volume.probes().file.expectNoMessage(Duration.ZERO);
+    AttributesAndLayout root =
+        volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r));
+    assertThat(root.xlocs()).isEmpty();
+    assertFailed(Errno.EAGAIN, clients.claimLocks(ROOT, session));
   }
 
   @Test
@@ -465,28 +430,6 @@ final class PartitionOpenFileTrackerTest {
       assertFailed(Errno.ENOENT, opened.receiveMessage(MrcNodeFixture.TIMEOUT));
     }
     volume.probes().file.expectNoMessage(Duration.ZERO);
-  }
-
-  @Test
-  void unlinkConsultsEntityThatMayCountOpens() {
-    TestProbe<SessionEvent> session = node.probe();
-    long a = volume.file("a");
-    long b = clients.createAndOpen("b", session);
-    clients.open(b, session);
-    clients.open(b, session);
-    volume.tell(
-        new VolumeCommand.OpenFile(
-            a, session.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
-    volume.probes().expectFileCommand(FileCommand.Open.class);
-    volume.file("c"); // commits behind the flag that the entity counts opens
-    volume.restart(); // the File entity survives this
-    volume.endGracePeriod();
-
-    clients.unlink("a");
-    volume.probes().expectFileCommand(FileCommand.Unlinked.class);
-    volume.<Done>askOk(r -> new VolumeCommand.ReleaseOrphan(a, r));
-
-    volume.expectDelete();
   }
 
   @Test

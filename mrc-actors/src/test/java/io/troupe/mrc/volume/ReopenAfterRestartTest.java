@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
@@ -45,10 +44,9 @@ import org.junit.jupiter.api.io.TempDir;
  * then.
  */
 final class ReopenAfterRestartTest {
-  private static final int MAX_OPENS = 3;
+
   private static final MrcSettings SETTINGS =
-      VolumeEntityFixture.settings(80, MAX_OPENS, MetadataDurability.ALWAYS);
-  private static final Result<Done> DONE = Result.ok(Done.DONE);
+      VolumeEntityFixture.settings(80, MetadataDurability.ALWAYS);
 
   @TempDir static Path dir;
   @AutoClose private static MrcNodeFixture node;
@@ -252,6 +250,7 @@ final class ReopenAfterRestartTest {
     long a = clients.createAndOpen("a", one);
     clients.open(a, other);
     clients.claimLocks(a, one).orThrow();
+    volume.startFile(a);
     FileLockRequest taken = new FileLockRequest(1, lock(5, 9), true);
     FileLockRequest free = new FileLockRequest(2, lock(10, 19), false);
     SessionEvent reportRequest =
@@ -293,32 +292,6 @@ final class ReopenAfterRestartTest {
     clients.claimLocks(a, one).orThrow();
     volume.endGracePeriod();
     assertFailed(Errno.ENOLCK, clients.claimLocks(a, other));
-  }
-
-  @Test
-  void lockClaimSurvivesRestartIfEntityCountsOpens() {
-    TestProbe<SessionEvent> one = node.probe();
-    TestProbe<SessionEvent> other = node.probe();
-    long a = clients.createAndOpen("a", one);
-    clients.claimLocks(a, one).orThrow();
-    for (int i = 1; i < MAX_OPENS; i++) {
-      clients.open(a, one);
-    }
-    volume.tell(
-        new VolumeCommand.OpenFile(
-            a, other.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
-    volume.probes().file.receiveMessage(MrcNodeFixture.TIMEOUT);
-    volume.file("b"); // commits after the flag that the entity counts opens
-    volume.restart();
-
-    clients.reopen(1, one, SessionOpenCountFixtures.create(a, 1, true));
-    clients.open(a, other);
-    volume.endGracePeriod();
-
-    assertFailed(Errno.ENOLCK, clients.claimLocks(a, other));
-    clients.claimLocks(a, one).orThrow();
-    clients.close(a, one);
-    clients.claimLocks(a, other).orThrow();
   }
 
   @Test
@@ -396,23 +369,10 @@ final class ReopenAfterRestartTest {
     TestProbe<SessionEvent> session = node.probe();
     long a = clients.createAndOpen("a", session);
     volume.restart();
-    clients.reopen(1, session, SessionOpenCountFixtures.create(a, MAX_OPENS));
+    clients.reopen(1, session, SessionOpenCountFixtures.create(a, 3));
     clients.unlink("a");
 
     session.stop();
-    // The Volume can count opens again once it has noticed the session's end.
-    long b = volume.file("b");
-    TestProbe<SessionEvent> other = node.probe();
-    node.<Done>probe()
-        .awaitAssert(
-            MrcNodeFixture.TIMEOUT,
-            () -> {
-              volume.tell(
-                  new VolumeCommand.OpenFile(
-                      b, other.ref(), node.<Result<AttributesAndLayout>>probe().ref()));
-              volume.probes().file.expectNoMessage(Duration.ofMillis(50));
-              return DONE;
-            });
     volume.endGracePeriod();
 
     volume.expectDelete();
@@ -428,7 +388,8 @@ final class ReopenAfterRestartTest {
 
     clients.reopen(1, session, SessionOpenCountFixtures.create(a, 1));
     volume.endGracePeriod();
-    volume.<Done>assertRefused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
+    volume.tell(new VolumeEntity.RecheckOrphan(a));
+    volume.<Done>askOk(VolumeCommand.Sync::new);
 
     clients.assertDeletedOnClose(a, session);
   }

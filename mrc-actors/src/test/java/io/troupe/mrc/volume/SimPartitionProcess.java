@@ -15,6 +15,7 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
+import io.troupe.mrc.file.MultiClientLockArbiter;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -57,7 +58,7 @@ abstract class SimPartitionProcess
     static Setup withoutOsds(PartitionId id, int maxBatch, DirectoryPlacement directories) {
       return new Setup(
           id,
-          mrcSettings(maxBatch, 100, Duration.ofSeconds(30)),
+          mrcSettings(maxBatch, Duration.ofSeconds(30)),
           (inode, replicas) -> Result.ok(XLOCS),
           directories,
           EnumSet.allOf(DelegationSafetyRule.class),
@@ -109,11 +110,10 @@ abstract class SimPartitionProcess
             setup.lockRules());
   }
 
-  static MrcSettings mrcSettings(int maxBatch, int maxOpens, Duration claimTimeout) {
+  static MrcSettings mrcSettings(int maxBatch, Duration claimTimeout) {
     return new MrcSettings(
         maxBatch,
         10_000,
-        maxOpens,
         2,
         Duration.ofSeconds(10),
         Duration.ofSeconds(3),
@@ -176,12 +176,6 @@ abstract class SimPartitionProcess
 
   @Override
   public void tellFile(long inode, FileCommand command) {}
-
-  @Override
-  public <T> CompletionStage<Result<T>> askFile(
-      long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
-    throw new AssertionError("no File entity counts the opens of file " + inode);
-  }
 
   @Override
   public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer) {

@@ -43,7 +43,6 @@ final class StartupRequestStashTest {
       MrcSettingsFixtures.create(
           256,
           80,
-          3,
           2,
           Duration.ofSeconds(10),
           Duration.ofSeconds(15),

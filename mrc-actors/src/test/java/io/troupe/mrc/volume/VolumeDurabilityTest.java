@@ -58,7 +58,7 @@ final class VolumeDurabilityTest {
   }
 
   private static MrcSettings settings(MetadataDurability durability) {
-    return VolumeEntityFixture.settings(100, 100, durability);
+    return VolumeEntityFixture.settings(100, durability);
   }
 
   private void serve(MetadataDurability durability) {

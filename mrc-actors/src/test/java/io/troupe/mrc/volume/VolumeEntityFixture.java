@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.OsdId;
@@ -74,11 +76,10 @@ final class VolumeEntityFixture implements AutoCloseable {
     return volume;
   }
 
-  static MrcSettings settings(int maxPending, int maxOpens, MetadataDurability durability) {
+  static MrcSettings settings(int maxPending, MetadataDurability durability) {
     return new MrcSettings(
         256,
         maxPending,
-        maxOpens,
         2,
         Duration.ofSeconds(10),
         LEASE,
@@ -117,6 +118,10 @@ final class VolumeEntityFixture implements AutoCloseable {
   }
 
   // ---- lifecycle
+
+  ActorRef<FileCommand> startFile(long inode) {
+    return probes.startFile(new FileId(partition.volume(), inode), entity);
+  }
 
   void grantLease() {
     grantLease(NOW.plus(LEASE));

@@ -13,8 +13,6 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
-import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -33,7 +31,6 @@ import io.troupe.lsm.pekko.CommitRoute;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.VolumeCommandFixtures;
-import io.troupe.mrc.file.FileEntity;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -60,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class VolumeEntityTest {
   private static final int MAX_PENDING = 80;
   private static final MrcSettings SETTINGS =
-      VolumeEntityFixture.settings(MAX_PENDING, 100, MetadataDurability.ALWAYS);
+      VolumeEntityFixture.settings(MAX_PENDING, MetadataDurability.ALWAYS);
   private static final Result<Done> DONE = Result.ok(Done.DONE);
 
   @TempDir static Path dir;
@@ -361,15 +358,7 @@ final class VolumeEntityTest {
     volume.grantLease();
     volume.initialize();
     long a = volume.file("a");
-    FileId file = new FileId(volume.partition().volume(), a);
-    ActorRef<FileCommand> files =
-        node.kit()
-            .spawn(
-                FileEntity.create(
-                    file,
-                    volume.probes().entities(volume.entity()),
-                    Duration.ofSeconds(5),
-                    () -> new MasterEpoch(1)));
+    ActorRef<FileCommand> files = volume.startFile(a);
     TestProbe<Result<AttributesAndLayout>> answers = node.probe();
 
     ActorRef<SessionEvent> session = node.<SessionEvent>probe().ref();

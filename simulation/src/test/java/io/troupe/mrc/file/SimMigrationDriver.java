@@ -13,23 +13,32 @@ import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Starts migrations and records their results, in place of {@link FileMigrationDriver}, which needs
  * an actor system.
  */
-record SimMigrationDriver(TruncateCoordinator file) {
+record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
+    implements FileCore.Migrations {
+  @Override
+  public CompletionStage<Result<ReplicasStatus>> advance(int copies, OptionalInt storedGoal) {
+    throw new AssertionError("changes of redundancy are not simulated");
+  }
+
   /** Starts a migration to an OSD that is not in the file's stripe and has no redirect. */
-  CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId from, Set<OsdId> all) {
+  @Override
+  public CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId from) {
     return then(
         locate(),
         xlocs -> {
           List<OsdId> osds = xlocs.first().osds();
-          List<OsdId> others = all.stream().filter(osd -> !osds.contains(osd)).toList();
+          List<OsdId> others = stores.get().stream().filter(osd -> !osds.contains(osd)).toList();
           if (others.isEmpty() || !osds.contains(from)) {
             return failed(Errno.EINVAL);
           }
@@ -47,7 +56,8 @@ record SimMigrationDriver(TruncateCoordinator file) {
         });
   }
 
-  CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
+  @Override
+  public CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from) {
     return locate()
         .thenCompose(
             found -> {
@@ -59,14 +69,10 @@ record SimMigrationDriver(TruncateCoordinator file) {
                   move(from, Optional.empty()),
                   status ->
                       status.moved()
-                          ? file.<FileLocationUpdateAck>askVolume(
-                              r ->
-                                  new VolumeCommand.Relocate(
-                                      file.file().inode(),
-                                      version,
-                                      from,
-                                      status.to().orElseThrow(),
-                                      r))
+                          ? file.peers()
+                              .persist(
+                                  new FileStateChange.Relocated(
+                                      version, from, status.to().orElseThrow()))
                           : failed(Errno.EAGAIN));
             });
   }

@@ -24,6 +24,7 @@ import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.delegation.DelegationSafetyRule;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.delegation.ExclusiveDelegationTable;
+import io.troupe.mrc.file.MultiClientLockArbiter;
 import io.troupe.mrc.file.SimFileEntities;
 import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
@@ -145,7 +146,7 @@ public final class SimMrc {
   }
 
   private static MrcSettings settings(Duration claimTimeout) {
-    return SimPartitionProcess.mrcSettings(256, 1_000, claimTimeout);
+    return SimPartitionProcess.mrcSettings(256, claimTimeout);
   }
 
   /** Applies from the next start on. */

@@ -1,0 +1,249 @@
+package io.troupe.mrc.file;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.FileLocationUpdateAck;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The logic of a {@link FileEntity}, without the actor. The steps of truncates and migrations run
+ * one after the other, in the order of their requests, and unfinished ones are repeated without a
+ * request. Lock updates do not wait in that queue.
+ *
+ * <p>Single-threaded. A step continues on other threads, and reports its end in a message.
+ */
+final class FileCore {
+  private static final Logger LOG = LoggerFactory.getLogger(FileCore.class);
+  private static final int MAX_WAITING = 1_024;
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+  /** The steps of migrations; see {@link FileMigrationDriver}. */
+  interface Migrations {
+    CompletionStage<Result<ReplicasStatus>> advance(int copies, OptionalInt storedGoal);
+
+    CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId osd);
+
+    CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from);
+  }
+
+  /** The messages of a File to itself. */
+  private sealed interface Event extends FileCommand.Local {}
+
+  private record StepEnded() implements Event {}
+
+  /** The result of a {@link FileCommand.FinishCut} also answers all others that wait. */
+  private record TruncateEnded(Result<AttributesAndLayout> result, boolean wasFinishCut)
+      implements Event {}
+
+  /** An OSD reports a failure only once, so it is kept for a caller that still polls. */
+  private record MigrationFailed(int copies, Result<ReplicasStatus> failure, long nanos)
+      implements Event {}
+
+  private enum Retry implements Event {
+    TRUNCATE,
+    MIGRATION
+  }
+
+  private record Queued(FileCommand command, long nanos) {}
+
+  private final FileId file;
+  private final FileServices services;
+  private final TruncateCoordinator truncates;
+  private final Migrations migrations;
+  private final Deque<Queued> waiting = new ArrayDeque<>();
+  private final Set<Retry> scheduled = EnumSet.noneOf(Retry.class);
+  private Optional<MultiClientLockArbiter> locks = Optional.empty();
+  private Optional<MigrationFailed> unreported = Optional.empty();
+  private boolean isBusy;
+  private boolean isStopping;
+
+  FileCore(TruncateCoordinator truncates, Migrations migrations) {
+    this.file = truncates.file();
+    this.services = truncates.peers();
+    this.truncates = truncates;
+    this.migrations = migrations;
+  }
+
+  void recovered(FileState state) {
+    state.pendingTruncate().ifPresent(_ -> schedule(Retry.TRUNCATE));
+    state.migration().ifPresent(_ -> schedule(Retry.MIGRATION));
+  }
+
+  boolean hasStopped() {
+    return isStopping && !isBusy;
+  }
+
+  void handle(FileState state, FileCommand command) {
+    switch (command) {
+      case LockUpdate update -> updateLocks(update);
+      case FileEntity.Resume.TRUNCATE -> {
+        if (!isBusy) {
+          schedule(Retry.TRUNCATE);
+        }
+      }
+      case FileEntity.Resume.MIGRATION -> {
+        // A write that timed out may have been committed after the recovery that followed it.
+        if (!isBusy && state.migration().isEmpty()) {
+          run(
+              services.persist(new FileStateChange.MigrationSet(OptionalInt.empty())),
+              _ -> new StepEnded(),
+              _ -> {});
+        }
+      }
+      case FileEntity.Stop _ -> isStopping = true;
+      case Retry retry -> {
+        scheduled.remove(retry);
+        if (!isStopping && (retry == Retry.TRUNCATE || state.migration().isPresent())) {
+          enqueue(retry);
+        }
+      }
+      case StepEnded _ -> isBusy = false;
+      case TruncateEnded ended -> truncateEnded(ended);
+      case MigrationFailed failed -> {
+        LOG.warn("file={} event=migration-failed cause=\"{}\"", file, failed.failure());
+        unreported = Optional.of(failed);
+        isBusy = false;
+      }
+      default -> enqueue(command);
+    }
+    while (!isBusy && !waiting.isEmpty()) {
+      Queued next = waiting.remove();
+      if (isTooOld(next.nanos())) {
+        refuse(next.command(), Errno.EAGAIN, "file " + file + " is busy");
+      } else {
+        start(state, next.command());
+      }
+    }
+    if (!isBusy && state.migration().isPresent()) {
+      schedule(Retry.MIGRATION);
+    }
+  }
+
+  private void updateLocks(LockUpdate update) {
+    MultiClientLockArbiter arbiter =
+        locks
+            .filter(l -> l.publishesTo(update.published()))
+            .orElseGet(() -> new MultiClientLockArbiter(file, update.published()));
+    arbiter.apply(update);
+    locks = update.members().isEmpty() ? Optional.empty() : Optional.of(arbiter);
+  }
+
+  private void schedule(Retry retry) {
+    if (scheduled.add(retry)) {
+      services.tellSelf(RETRY_DELAY, retry);
+    }
+  }
+
+  private void enqueue(FileCommand command) {
+    if (waiting.size() < MAX_WAITING) {
+      waiting.add(new Queued(command, services.nanos()));
+    } else {
+      refuse(command, Errno.EAGAIN, "too many requests wait for file " + file);
+    }
+  }
+
+  /** Whether a requester of that time has already retried or failed. */
+  private boolean isTooOld(long nanos) {
+    return services.nanos() - nanos > truncates.timeout().toNanos();
+  }
+
+  static void refuse(FileCommand command, Errno errno, String why) {
+    switch (command) {
+      case FileCommand.Asked c -> c.refuse(errno, why);
+      case FileEntity.GetState c -> c.replyTo().tell(Result.failed(errno, why));
+      case FileStateMapping.Write<?> c -> c.outcome().complete(Result.failed(errno, why));
+      default -> {}
+    }
+  }
+
+  private void start(FileState state, FileCommand command) {
+    switch (command) {
+      case FileCommand.Truncate c ->
+          run(
+              truncates.begin(c),
+              r -> new TruncateEnded(r, false),
+              r -> c.replyTo().tell(TruncateCoordinator.clientReply(r)));
+      case FileCommand.FinishCut c ->
+          run(truncates.finish(), r -> new TruncateEnded(r, true), c.replyTo()::tell);
+      case Retry.TRUNCATE ->
+          run(truncates.finishInBackground(), r -> new TruncateEnded(r, false), _ -> {});
+      case FileCommand.SetReplicas c -> {
+        unreported
+            .filter(f -> f.copies() == c.copies() && !isTooOld(f.nanos()))
+            .ifPresentOrElse(
+                f -> c.replyTo().tell(f.failure()),
+                () -> run(migrations.advance(c.copies(), state.migration()), c.replyTo()));
+        unreported = Optional.empty();
+      }
+      case Retry.MIGRATION -> state.migration().ifPresent(this::continueMigration);
+      case FileCommand.MoveFrom c -> run(migrations.migrateFrom(c.osd()), c.replyTo());
+      case FileCommand.Moved c -> run(migrations.moved(c.from()), c.replyTo());
+      // The Volume may have created or deleted the file, or begun a truncate, since the recovery.
+      case FileEntity.GetState c ->
+          run(truncates.describe().thenApply(r -> r.map(state::withInode)), c.replyTo());
+      default -> refuse(command, Errno.EOPNOTSUPP, "only the Volume counts opens");
+    }
+  }
+
+  private void continueMigration(int copies) {
+    run(
+        migrations.advance(copies, OptionalInt.of(copies)),
+        status ->
+            status instanceof Result.Failed<ReplicasStatus> f && !truncates.isTransient(f)
+                ? new MigrationFailed(copies, status, services.nanos())
+                : new StepEnded(),
+        _ -> {});
+  }
+
+  private <T> void run(CompletionStage<Result<T>> step, ActorRef<Result<T>> replyTo) {
+    run(step, _ -> new StepEnded(), replyTo::tell);
+  }
+
+  private <T> void run(
+      CompletionStage<Result<T>> step, Function<Result<T>, Event> end, Consumer<Result<T>> reply) {
+    isBusy = true;
+    step.exceptionally(failure -> Result.failed(Errno.EIO, "file " + file + ": " + failure))
+        .thenAccept(
+            result -> {
+              services.tellSelf(Duration.ZERO, end.apply(result));
+              // Reply last, so that the client's next request cannot receive this step's result.
+              reply.accept(result);
+            });
+  }
+
+  /**
+   * Answers together all requests that wait for the truncate. Otherwise each would wait for the
+   * same OSDs in turn, and delay the truncates behind it.
+   */
+  private void truncateEnded(TruncateEnded ended) {
+    isBusy = false;
+    if (ended.result() instanceof Result.Ok<AttributesAndLayout>(var d) && d.truncatePending()) {
+      schedule(Retry.TRUNCATE);
+    } else if (ended.wasFinishCut() || ended.result() instanceof Result.Ok<?>) {
+      for (Iterator<Queued> i = waiting.iterator(); i.hasNext(); ) {
+        if (i.next().command() instanceof FileCommand.FinishCut c) {
+          c.replyTo().tell(ended.result());
+          i.remove();
+        }
+      }
+    }
+  }
+}

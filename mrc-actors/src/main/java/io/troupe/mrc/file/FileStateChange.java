@@ -1,0 +1,46 @@
+package io.troupe.mrc.file;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.FileLocationUpdateAck;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.OptionalInt;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * A change of a {@link FileState}. Only the change is stored, because the inode record also holds
+ * attributes that the Volume changes meanwhile.
+ *
+ * @param <R> what the commit returns
+ */
+sealed interface FileStateChange<R> {
+  /** Returns the command that adds the change to the partition's next batch. */
+  VolumeCommand toCommand(long inode, ActorRef<Result<R>> replyTo);
+
+  /** All OSDs have applied the truncate with this epoch. */
+  record TruncateApplied(int epoch) implements FileStateChange<Attributes> {
+    @Override
+    public VolumeCommand toCommand(long inode, ActorRef<Result<Attributes>> replyTo) {
+      return new VolumeCommand.EndTruncate(inode, epoch, replyTo);
+    }
+  }
+
+  /** One OSD's part of the file has migrated. Refused unless the layout still has that version. */
+  record Relocated(int layoutVersion, OsdId from, OsdId to)
+      implements FileStateChange<FileLocationUpdateAck> {
+    @Override
+    public VolumeCommand toCommand(long inode, ActorRef<Result<FileLocationUpdateAck>> replyTo) {
+      return new VolumeCommand.Relocate(inode, layoutVersion, from, to, replyTo);
+    }
+  }
+
+  /** A migration has begun, or has ended if the goal is empty. */
+  record MigrationSet(OptionalInt goal) implements FileStateChange<Done> {
+    @Override
+    public VolumeCommand toCommand(long inode, ActorRef<Result<Done>> replyTo) {
+      return new FileStateMapping.StoreMigration(inode, goal, replyTo);
+    }
+  }
+}
