@@ -132,10 +132,7 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     return kryo;
   }
 
-  /** Whether objects of exactly this class can be serialized. */
-  boolean isRegistered(Class<?> type) {
-    return registrations.containsKey(type);
-  }
+  
 
   @Override
   public int identifier() {

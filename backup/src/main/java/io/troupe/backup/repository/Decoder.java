@@ -38,9 +38,7 @@ public final class Decoder {
     return (int) number();
   }
 
-  public boolean flag() {
-    return number() != 0;
-  }
+  
 
   public byte[] bytes() {
     int length = unsigned();

@@ -27,9 +27,7 @@ public final class Encoder {
     return number(Integer.toUnsignedLong(value));
   }
 
-  public Encoder flag(boolean value) {
-    return number(value ? 1 : 0);
-  }
+  
 
   public Encoder bytes(byte[] value) {
     number(value.length).reserve(value.length);

@@ -71,9 +71,7 @@ final class StoreCopyWriter implements Closeable {
     }
   }
 
-  Disk target() {
-    return target;
-  }
+  
 
   /**
    * Adds a file by hard-linking the source or an identical file of an earlier copy, or else by

@@ -116,10 +116,7 @@ public final class ReplicationGroupHost {
         : Props.empty();
   }
 
-  /** This node's member of a group; empty until it has joined. */
-  public Optional<ReplicationGroupHandle> member(ReplicationGroupId group) {
-    return Optional.ofNullable(joined.get(group));
-  }
+  
 
   /**
    * The catch-up status of all local members. While one is incomplete, its group may need all other

@@ -78,19 +78,7 @@ public final class CapabilitySigner {
     return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
   }
 
-  /**
-   * Signs a capability that is valid from now on.
-   *
-   * @param locations the locations of the file and of each further file in its run, all in the same
-   *     view
-   */
-  public byte[] sign(
-      CertificateSubject certificateSubject,
-      FileId file,
-      int rights,
-      List<ReplicaLocationList> locations) {
-    return sign(certificateSubject, file, rights, locations, 0);
-  }
+  
 
   /** Signs a capability for one snapshot, or for live data if the number is 0. */
   public byte[] sign(

@@ -57,8 +57,5 @@ public final class RunningCompactions {
     return false;
   }
 
-  /** Returns the number of running compactions. */
-  public int size() {
-    return outputs.size();
-  }
+  
 }

@@ -35,6 +35,7 @@ public final class SlabPool {
   /**
    * Creates a pool.
    *
+   * @param memtableBytes size at which memtables are frozen; about this much memory is pooled
    * @param memory charged for both used and pooled slabs
    */
   public SlabPool(long memtableBytes, LsmNativeMemoryBudget memory) {

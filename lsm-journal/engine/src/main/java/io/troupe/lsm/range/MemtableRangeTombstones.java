@@ -41,9 +41,7 @@ public final class MemtableRangeTombstones {
     return bytes(next) - bytes(before);
   }
 
-  public boolean isEmpty() {
-    return lists.isEmpty();
-  }
+  
 
   /** See {@link FragmentedRangeTombstones#newest}. */
   public long newest(byte[] key, long upTo) {

@@ -52,9 +52,7 @@ public final class OpenSstableCache {
     this.readAhead = new ReadAheadBufferPool(memory);
   }
 
-  ReadAheadBufferPool readAhead() {
-    return readAhead;
-  }
+  
 
   /**
    * Finds a table's newest version of a key up to {@code sequence}.

@@ -62,9 +62,7 @@ final class SstableBlockIterator {
     }
   }
 
-  boolean isEmpty() {
-    return block == null;
-  }
+  
 
   /** Moves before the first entry. */
   void toStart() {

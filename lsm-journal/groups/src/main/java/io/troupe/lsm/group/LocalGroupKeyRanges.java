@@ -16,9 +16,7 @@ final class LocalGroupKeyRanges {
     this.indices = ranges.ranges().stream().map(owned -> store.index(owned.index())).toList();
   }
 
-  GroupRanges ranges() {
-    return ranges;
-  }
+  
 
   int count() {
     return indices.size();

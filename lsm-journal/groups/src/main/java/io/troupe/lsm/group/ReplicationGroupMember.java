@@ -305,10 +305,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
     return masterServingState.isServing();
   }
 
-  /** The current master, as far as this member knows. */
-  public Optional<GroupMemberId> masterHint() {
-    return core.masterHint();
-  }
+  
 
   public VoterConfiguration membership() {
     return core.membership();
