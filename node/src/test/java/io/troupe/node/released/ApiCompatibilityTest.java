@@ -1,4 +1,5 @@
 package io.troupe.node.released;
+import java.util.TreeMap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -84,26 +85,31 @@ class ApiCompatibilityTest {
     assertThat(recordsWithOtherComponents("fc4fa70c")).isEmpty();
   }
 
-  private Set<String> recordsWithOtherComponents(String release)
-      throws IOException, ClassNotFoundException {
-    Set<String> changed = new TreeSet<>();
-    try (FileSystem jar = FileSystems.newFileSystem(RECORDED.resolve(release + "/api.jar"))) {
-      Set<String> names = new TreeSet<>();
-      collect(jar.getPath("/"), names);
-      for (String name : names) {
-        var released =
-            ClassFile.of().parse(jar.getPath(name + ".class")).findAttribute(Attributes.record());
-        Class<?> now = Class.forName(name.replace('/', '.'), false, getClass().getClassLoader());
-        if (released.isPresent()
-            && released.get().components().size() != now.getRecordComponents().length) {
-          changed.add(now.getSimpleName());
-        }
-      }
-    }
-    return changed;
-  }
+  /** A record that a public signature exposes can never grow again, so none may get there by accident. */
+@Test void everyPublicRecordIsFrozen() throws IOException {
+PublicApiExtractor.write(getClass().getClassLoader(), ownClasses(), CURRENT);
 
-  @Test
+assertThat(components(CURRENT)).as("public records; add fields to internal ones, and mark methods that expose those @InternalApi").containsExactlyInAnyOrderEntriesOf(components(RECORDED.resolve("fc4fa70c/api.jar")));
+}
+
+private Set<String> recordsWithOtherComponents(String release) throws IOException, ClassNotFoundException {
+Set<String> changed = new TreeSet<>();
+for (var released : components(RECORDED.resolve(release + "/api.jar")).entrySet()) {
+Class<?> now = Class.forName(released.getKey(), false, getClass().getClassLoader());
+if (released.getValue().size() != now.getRecordComponents().length) { changed.add(now.getSimpleName()); } }
+return changed; }
+
+/** Returns the component names of each record in a jar. */
+private static Map<String, List<String>> components(Path api) throws IOException {
+Map<String, List<String>> records = new TreeMap<>();
+try (FileSystem jar = FileSystems.newFileSystem(api)) {
+Set<String> names = new TreeSet<>();
+collect(jar.getPath("/"), names);
+for (String name : names) {
+ClassFile.of().parse(jar.getPath(name + ".class")).findAttribute(Attributes.record()).map(r -> r.components().stream().map(c -> c.name().stringValue()).toList()).ifPresent(components -> records.put(name.replace('/', '.'), components)); } }
+return records; }
+
+@Test
   void aPolicyWithDefaultReplicasStillEqualsOneWithOneReplica() {
     VolumePolicy unchosen = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     VolumePolicy one = unchosen.withReplicas(1);
