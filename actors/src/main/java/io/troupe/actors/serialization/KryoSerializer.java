@@ -132,8 +132,6 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     return kryo;
   }
 
-  
-
   @Override
   public int identifier() {
     return IDENTIFIER;

@@ -38,8 +38,6 @@ public final class Decoder {
     return (int) number();
   }
 
-  
-
   public byte[] bytes() {
     int length = unsigned();
     Objects.checkFromIndexSize(position, length, buffer.length);

@@ -27,8 +27,6 @@ public final class Encoder {
     return number(Integer.toUnsignedLong(value));
   }
 
-  
-
   public Encoder bytes(byte[] value) {
     number(value.length).reserve(value.length);
     System.arraycopy(value, 0, buffer, size, value.length);

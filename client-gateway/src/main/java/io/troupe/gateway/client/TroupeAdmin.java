@@ -220,14 +220,16 @@ public final class TroupeAdmin implements AutoCloseable {
    * Lists a partition's directories in {@code lost+found} that are not empty. Fails with EIO if no
    * MRC answers within a few seconds. All nodes must run release 0.4 or later.
    */
-  @InternalApi public CompletionStage<List<LostAndFoundDirectory>> lostAndFound(PartitionId partition) {
+  @InternalApi
+  public CompletionStage<List<LostAndFoundDirectory>> lostAndFound(PartitionId partition) {
     return askMrc(partition, VolumeCommand.ListLostAndFound::new);
   }
 
   /**
    * Runs one step of {@link VolumeCommand.FindName}, under the conditions of {@link #lostAndFound}.
    */
-  @InternalApi public CompletionStage<InodeNameLookupResult> findName(
+  @InternalApi
+  public CompletionStage<InodeNameLookupResult> findName(
       PartitionId partition, long inode, long directory, long cookie) {
     return askMrc(partition, r -> new VolumeCommand.FindName(inode, directory, cookie, r));
   }
@@ -413,7 +415,8 @@ public final class TroupeAdmin implements AutoCloseable {
    *
    * @param asksForLocks see {@link VolumeCommand.ListClients}
    */
-  @InternalApi public CompletionStage<List<ClientStatus>> clients(VolumeRecord volume, boolean asksForLocks) {
+  @InternalApi
+  public CompletionStage<List<ClientStatus>> clients(VolumeRecord volume, boolean asksForLocks) {
     return unwrap(sessions.list(volume, asksForLocks));
   }
 
@@ -421,7 +424,8 @@ public final class TroupeAdmin implements AutoCloseable {
    * Releases a client's locks, open files and delegations, and does nothing for an unknown id.
    * Needs an unrestricted key. After a failure, some partitions may have evicted the client.
    */
-  @InternalApi public CompletionStage<Done> evictClient(VolumeRecord volume, String id) {
+  @InternalApi
+  public CompletionStage<Done> evictClient(VolumeRecord volume, String id) {
     return unwrap(sessions.evict(volume, id));
   }
 

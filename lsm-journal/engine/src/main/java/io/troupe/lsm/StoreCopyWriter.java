@@ -71,8 +71,6 @@ final class StoreCopyWriter implements Closeable {
     }
   }
 
-  
-
   /**
    * Adds a file by hard-linking the source or an identical file of an earlier copy, or else by
    * copying.

@@ -1,5 +1,4 @@
 package io.troupe.node.released;
-import java.util.TreeMap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -85,31 +85,50 @@ class ApiCompatibilityTest {
     assertThat(recordsWithOtherComponents("fc4fa70c")).isEmpty();
   }
 
-  /** A record that a public signature exposes can never grow again, so none may get there by accident. */
-@Test void everyPublicRecordIsFrozen() throws IOException {
-PublicApiExtractor.write(getClass().getClassLoader(), ownClasses(), CURRENT);
+  /**
+   * A record that a public signature exposes can never grow again, so none may get there by
+   * accident.
+   */
+  @Test
+  void everyPublicRecordIsFrozen() throws IOException {
+    PublicApiExtractor.write(getClass().getClassLoader(), ownClasses(), CURRENT);
 
-assertThat(components(CURRENT)).as("public records; add fields to internal ones, and mark methods that expose those @InternalApi").containsExactlyInAnyOrderEntriesOf(components(RECORDED.resolve("fc4fa70c/api.jar")));
-}
+    assertThat(components(CURRENT))
+        .as(
+            "public records; add fields to internal ones, and mark methods that expose those @InternalApi")
+        .containsExactlyInAnyOrderEntriesOf(components(RECORDED.resolve("fc4fa70c/api.jar")));
+  }
 
-private Set<String> recordsWithOtherComponents(String release) throws IOException, ClassNotFoundException {
-Set<String> changed = new TreeSet<>();
-for (var released : components(RECORDED.resolve(release + "/api.jar")).entrySet()) {
-Class<?> now = Class.forName(released.getKey(), false, getClass().getClassLoader());
-if (released.getValue().size() != now.getRecordComponents().length) { changed.add(now.getSimpleName()); } }
-return changed; }
+  private Set<String> recordsWithOtherComponents(String release)
+      throws IOException, ClassNotFoundException {
+    Set<String> changed = new TreeSet<>();
+    for (var released : components(RECORDED.resolve(release + "/api.jar")).entrySet()) {
+      Class<?> now = Class.forName(released.getKey(), false, getClass().getClassLoader());
+      if (released.getValue().size() != now.getRecordComponents().length) {
+        changed.add(now.getSimpleName());
+      }
+    }
+    return changed;
+  }
 
-/** Returns the component names of each record in a jar. */
-private static Map<String, List<String>> components(Path api) throws IOException {
-Map<String, List<String>> records = new TreeMap<>();
-try (FileSystem jar = FileSystems.newFileSystem(api)) {
-Set<String> names = new TreeSet<>();
-collect(jar.getPath("/"), names);
-for (String name : names) {
-ClassFile.of().parse(jar.getPath(name + ".class")).findAttribute(Attributes.record()).map(r -> r.components().stream().map(c -> c.name().stringValue()).toList()).ifPresent(components -> records.put(name.replace('/', '.'), components)); } }
-return records; }
+  /** Returns the component names of each record in a jar. */
+  private static Map<String, List<String>> components(Path api) throws IOException {
+    Map<String, List<String>> records = new TreeMap<>();
+    try (FileSystem jar = FileSystems.newFileSystem(api)) {
+      Set<String> names = new TreeSet<>();
+      collect(jar.getPath("/"), names);
+      for (String name : names) {
+        ClassFile.of()
+            .parse(jar.getPath(name + ".class"))
+            .findAttribute(Attributes.record())
+            .map(r -> r.components().stream().map(c -> c.name().stringValue()).toList())
+            .ifPresent(components -> records.put(name.replace('/', '.'), components));
+      }
+    }
+    return records;
+  }
 
-@Test
+  @Test
   void aPolicyWithDefaultReplicasStillEqualsOneWithOneReplica() {
     VolumePolicy unchosen = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
     VolumePolicy one = unchosen.withReplicas(1);
@@ -201,7 +220,10 @@ return records; }
     Set<String> names = new TreeSet<>();
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       Path path = Path.of(entry);
-      if (Files.isDirectory(path)) {
+      if (path.endsWith("test-classes") && !Files.exists(path.resolve("io/troupe/node"))) {
+continue; // another module's tests
+}
+if (Files.isDirectory(path)) {
         collect(path, names);
       } else if (path.getFileName().toString().startsWith("troupe-")) {
         try (FileSystem jar = FileSystems.newFileSystem(path)) {

@@ -17,7 +17,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -48,15 +47,12 @@ public final class ReplicationGroupHost {
   private static final int ENVELOPE_OVERHEAD_BYTES = 16 << 10;
 
   private final ActorRef<ReplicationGroupHostMessage> actor;
-  private final Map<ReplicationGroupId, ReplicationGroupHandle> joined;
   private final Map<ReplicationGroupId, GroupCatchUpStatus> progress;
 
   private ReplicationGroupHost(
       ActorRef<ReplicationGroupHostMessage> actor,
-      Map<ReplicationGroupId, ReplicationGroupHandle> joined,
       Map<ReplicationGroupId, GroupCatchUpStatus> progress) {
     this.actor = actor;
-    this.joined = joined;
     this.progress = progress;
   }
 
@@ -94,7 +90,7 @@ public final class ReplicationGroupHost {
         .setLookUp(
             (group, members) ->
                 actor.tell(new ReplicationGroupHostMessage.LookUpMaster(group, members)));
-    return new ReplicationGroupHost(actor, joined, progress);
+    return new ReplicationGroupHost(actor, progress);
   }
 
   /** A message that is too large for the transport would be sent again for ever. */
@@ -115,8 +111,6 @@ public final class ReplicationGroupHost {
         ? Props.empty().withDispatcherFromConfig(DISPATCHER)
         : Props.empty();
   }
-
-  
 
   /**
    * The catch-up status of all local members. While one is incomplete, its group may need all other

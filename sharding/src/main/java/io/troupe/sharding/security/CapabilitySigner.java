@@ -78,8 +78,6 @@ public final class CapabilitySigner {
     return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
   }
 
-  
-
   /** Signs a capability for one snapshot, or for live data if the number is 0. */
   public byte[] sign(
       CertificateSubject certificateSubject,

@@ -56,6 +56,4 @@ public final class RunningCompactions {
     }
     return false;
   }
-
-  
 }

@@ -41,8 +41,6 @@ public final class MemtableRangeTombstones {
     return bytes(next) - bytes(before);
   }
 
-  
-
   /** See {@link FragmentedRangeTombstones#newest}. */
   public long newest(byte[] key, long upTo) {
     long newest = 0;

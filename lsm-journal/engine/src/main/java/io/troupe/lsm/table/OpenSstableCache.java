@@ -52,8 +52,6 @@ public final class OpenSstableCache {
     this.readAhead = new ReadAheadBufferPool(memory);
   }
 
-  
-
   /**
    * Finds a table's newest version of a key up to {@code sequence}.
    *

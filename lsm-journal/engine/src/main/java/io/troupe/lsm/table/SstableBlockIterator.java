@@ -62,8 +62,6 @@ final class SstableBlockIterator {
     }
   }
 
-  
-
   /** Moves before the first entry. */
   void toStart() {
     at = block().start();

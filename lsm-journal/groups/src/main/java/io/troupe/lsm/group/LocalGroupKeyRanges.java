@@ -16,8 +16,6 @@ final class LocalGroupKeyRanges {
     this.indices = ranges.ranges().stream().map(owned -> store.index(owned.index())).toList();
   }
 
-  
-
   int count() {
     return indices.size();
   }

@@ -305,8 +305,6 @@ public final class ReplicationGroupMember implements AutoCloseable {
     return masterServingState.isServing();
   }
 
-  
-
   public VoterConfiguration membership() {
     return core.membership();
   }
