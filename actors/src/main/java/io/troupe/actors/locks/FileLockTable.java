@@ -46,6 +46,8 @@ public final class FileLockTable<W> {
   /**
    * Creates an empty table.
    *
+   * @param granted called for each waiter that gets its lock, before the call that unblocked it
+   *     returns
    * @param downgrades whether a granted shared lock replaces the owner's exclusive lock at once.
    *     Otherwise the exclusive lock stays until the owner confirms the downgrade through {@link
    *     #replace}

@@ -69,6 +69,13 @@ final class MetadataPartitionServer {
   private final PartitionClientAdministration clients;
   private int clusterProtocol;
 
+  /**
+   * Creates a server whose requests wait for recovery.
+   *
+   * @param placement chooses the OSDs of a new file
+   * @param directories chooses the partition of a new directory
+   * @param disk persists the batches
+   */
   MetadataPartitionServer(
       PartitionId partition,
       MrcSettings settings,

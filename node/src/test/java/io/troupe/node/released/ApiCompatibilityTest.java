@@ -221,9 +221,9 @@ class ApiCompatibilityTest {
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       Path path = Path.of(entry);
       if (path.endsWith("test-classes") && !Files.exists(path.resolve("io/troupe/node"))) {
-continue; // another module's tests
-}
-if (Files.isDirectory(path)) {
+        continue; // another module's tests
+      }
+      if (Files.isDirectory(path)) {
         collect(path, names);
       } else if (path.getFileName().toString().startsWith("troupe-")) {
         try (FileSystem jar = FileSystems.newFileSystem(path)) {
