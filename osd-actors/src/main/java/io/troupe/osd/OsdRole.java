@@ -32,6 +32,7 @@ import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.OsdSettings;
 import io.troupe.osd.replica.ReplicaEntity;
+import io.troupe.osd.replica.ReplicaStateMapping;
 import io.troupe.osd.replica.SmallIoBatchRequest;
 import io.troupe.osd.replicaset.ReadLoadBalancer;
 import io.troupe.osd.replicaset.RecoveryThrottle;
@@ -132,7 +133,7 @@ public final class OsdRole implements AutoCloseable {
     this.settings = settings;
     this.journal = journal;
     this.store = store;
-    this.ownStore = ObjectStoreWithLeadership.sole(store::open, settings);
+    this.ownStore = ObjectStoreWithLeadership.sole(store, settings);
     this.disk = disk;
     this.scrubber =
         new BackgroundDataScrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::onDamaged);
@@ -158,6 +159,8 @@ public final class OsdRole implements AutoCloseable {
                 settings.segmentBytes(), settings.reserveBytes(), settings.blockMapCacheBytes()));
     Executor disk = system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER));
     OsdRole role = new OsdRole(system, objects, osd, settings, journal, store, disk);
+    LsmStores.get(system)
+        .mapStates(ReplicaStateMapping.ENTITY_TYPE, new ReplicaStateMapping(role::servedStore));
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
@@ -170,6 +173,14 @@ public final class OsdRole implements AutoCloseable {
                     },
                     closing -> Thread.ofPlatform().name("osd-close").start(closing)));
     return role;
+  }
+
+  private Optional<ObjectStore> servedStore(OsdId id) {
+    return id.isSet()
+        ? Optional.ofNullable(sets)
+            .flatMap(all -> all.servedStore(id.set()))
+            .map(ObjectStoreWithLeadership::files)
+        : Optional.of(store).filter(_ -> id.equals(osd));
   }
 
   public HostedEntitySpec<ReplicaCommand> hosting() {

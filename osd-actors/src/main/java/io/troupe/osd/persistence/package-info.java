@@ -1,9 +1,7 @@
 /**
- * Persists the state of Replica entities through the Pekko Persistence plugin. Each object store
- * has one durable state. Each revision of that state carries the index records of one or more
- * replicas, and the plugin commits both in one atomic batch. Recovery replays nothing, because a
- * replica reads its records when it starts. Start with {@link
- * io.troupe.osd.persistence.ObjectIndexPersistenceAdapter}.
+ * Commits the index records of each object store in the shared batches of the persistence plugin,
+ * to the node's LSM store or to a replica set's log. A store that was replaced can commit nothing.
+ * Start with {@link io.troupe.osd.persistence.ObjectIndexPersistenceAdapter}.
  */
 @NullMarked
 package io.troupe.osd.persistence;

@@ -1,11 +1,9 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
-import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectReadPlan;
-import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
 import java.util.Optional;
@@ -17,17 +15,11 @@ import java.util.Optional;
  * @param servedSince the {@link System#nanoTime} at which this node began to serve the store
  */
 public record ObjectStoreWithLeadership(
-    FileOpener files,
+    ObjectStore files,
     OsdSettings settings,
     GroupLeadershipTerm leadership,
     ReadRedirector redirector,
     long servedSince) {
-
-  /** Reads a file's state. */
-  public interface FileOpener {
-    /** May wait for the disk. */
-    FileDataHandle open(FileId file) throws ObjectStoreException;
-  }
 
   /** Spreads reads over the members. */
   public interface ReadRedirector {
@@ -36,7 +28,7 @@ public record ObjectStoreWithLeadership(
   }
 
   /** Starts serving a store that no other node has. */
-  public static ObjectStoreWithLeadership sole(FileOpener files, OsdSettings settings) {
+  public static ObjectStoreWithLeadership sole(ObjectStore files, OsdSettings settings) {
     return new ObjectStoreWithLeadership(
         files,
         settings,

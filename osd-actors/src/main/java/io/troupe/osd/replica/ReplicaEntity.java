@@ -1,58 +1,52 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.ObjectIoResult;
-import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.ReadRedirect;
-import io.troupe.actors.stream.ReadRedirectRequestFields;
-import io.troupe.actors.time.StallExcludingClock;
-import io.troupe.lsm.StoreException;
-import io.troupe.osd.migration.MigrationSafetyRules;
-import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.FileDataHandle;
-import io.troupe.osd.store.MigrationState;
-import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
-import io.troupe.sharding.group.GroupLeadershipTerm;
-import java.io.IOException;
-import java.lang.foreign.MemorySegment;
-import java.time.Duration;
+import io.troupe.osd.store.ReplicaCommit;
+import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
+import java.util.Queue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
 import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.Signal;
+import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.persistence.typed.SnapshotAdapter;
+import org.apache.pekko.persistence.typed.state.RecoveryCompleted;
+import org.apache.pekko.persistence.typed.state.javadsl.CommandHandler;
+import org.apache.pekko.persistence.typed.state.javadsl.DurableStateBehavior;
+import org.apache.pekko.persistence.typed.state.javadsl.Effect;
+import org.apache.pekko.persistence.typed.state.javadsl.SignalHandler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that runs a {@link PerFileRequestScheduler} on the disk dispatcher. Writes run inside
- * the actor. A small read runs on the same thread once the actor is idle, and larger reads run on
- * other threads.
+ * The persistent entity of one file on one object store. It recovers its {@link ReplicaState}
+ * through the persistence plugin, and persists the next state for each sync, truncate, delete or
+ * migration step that {@link ReplicaCommandHandler} prepares. {@link ReplicaStateMapping} stores
+ * the states as index records, in batches that many replicas share. Runs on the disk dispatcher.
  */
-public final class ReplicaEntity {
+public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, ReplicaState> {
   /** The logger of an actor context would walk the stack once for each entity. */
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaEntity.class);
 
   static final String NOT_MASTER_MESSAGE = "this OSD is not the replica set's master";
 
-  /** Waking another thread costs more than a read of this size. */
-  private static final int MAX_INLINE_READ_BYTES = 128 << 10;
+  /** Further requests that arrive during the recovery are refused. */
+  private static final int MAX_EARLY_COMMANDS = 4096;
 
   /** Tells the entity to sync what it holds and stop. */
   public record Stop() implements ReplicaCommand.Local {}
@@ -65,25 +59,6 @@ public final class ReplicaEntity {
 
   /** Starts the entity, which then resumes the unfinished work of its predecessor. */
   public record Wake() implements ReplicaCommand.Local {}
-
-  private record ReadDone() implements ReplicaCommand.Local {}
-
-  private record CommitDone(@Nullable Throwable failure) implements ReplicaCommand.Local {}
-
-  private record CommitTimer() implements ReplicaCommand.Local {}
-
-  private record Resume() implements ReplicaCommand.Local {}
-
-  private record CopyRead() implements ReplicaCommand.Local {}
-
-  private record Paced(long ticket) implements ReplicaCommand.Local {}
-
-  private record Copied(long ticket, long object, long bytes, Result<Long> result)
-      implements ReplicaCommand.Local {}
-
-  private record MigrationReply(long ticket, Result<Long> result) implements ReplicaCommand.Local {}
-
-  private record MigrationTimer(StallExcludingClock waited) implements ReplicaCommand.Local {}
 
   /**
    * The identity of a replica and its migration client.
@@ -103,30 +78,37 @@ public final class ReplicaEntity {
     }
   }
 
-  private final ActorContext<ReplicaCommand> context;
-  private final PerFileRequestScheduler core;
-  private final FileDataHandle objects;
-  private final Executor disk;
-  private final GroupLeadershipTerm leadership;
-  private final Consumer<ActorRef<ReplicaCommand>> passivate;
-  private final Optional<MigrationContext> migrationContext;
-  private boolean stopping;
-
-  private ReplicaEntity(
+  /** The actor's context and timers, and the arguments of {@link #create}. */
+  record Environment(
       ActorContext<ReplicaCommand> context,
-      PerFileRequestScheduler core,
-      FileDataHandle objects,
+      TimerScheduler<ReplicaCommand> timers,
+      ObjectStoreWithLeadership store,
       Executor disk,
-      GroupLeadershipTerm leadership,
       Consumer<ActorRef<ReplicaCommand>> passivate,
-      Optional<MigrationContext> migrationContext) {
-    this.context = context;
-    this.core = core;
-    this.objects = objects;
-    this.disk = disk;
-    this.leadership = leadership;
-    this.passivate = passivate;
-    this.migrationContext = migrationContext;
+      Optional<MigrationContext> migrationContext) {}
+
+  private final FileId file;
+  private final Environment environment;
+  private final Queue<ReplicaCommand> earlyCommands = new ArrayDeque<>();
+
+  /** Null until the state is recovered. */
+  private @Nullable ReplicaCommandHandler handler;
+
+  /** Why the state could not be recovered. */
+  private Result.@Nullable Failed<?> unreadable;
+
+  /** The commit that is prepared or being persisted. */
+  private @Nullable ReplicaCommit commit;
+
+  private boolean isPersisting;
+
+  /** The stored state, if Pekko holds a newer one whose commit has failed. */
+  private Optional<ReplicaState> rolledBack = Optional.empty();
+
+  private ReplicaEntity(FileId file, Environment environment) {
+    super(ReplicaStateMapping.persistenceId(environment.store().files().osd(), file));
+    this.file = file;
+    this.environment = environment;
   }
 
   /**
@@ -145,47 +127,166 @@ public final class ReplicaEntity {
       Optional<MigrationContext> migrationContext) {
     return Behaviors.setup(
         context -> {
-          FileDataHandle objects;
           try {
-            objects = store.files().open(file);
+            store.files().reserve(file);
           } catch (ObjectStoreException e) {
-            LOG.debug("replica={} event=open-failed", name(context), e);
+            LOG.debug("replica={} event=open-failed", file, e);
             return refusing(e.errno(), e.detail(), passivate);
           }
           return Behaviors.withTimers(
               timers -> {
-                ActorEffects effects =
-                    new ActorEffects(
-                        context, timers, disk, store.leadership(), store.redirector(), passivate);
-                MigrationTransport migrationTransport =
-                    migrationContext
-                        .map(p -> p.opened(objects, System.nanoTime()))
-                        .<MigrationTransport>map(
-                            p -> new ActorMigrationTransport(context, timers, disk, p))
-                        .orElse(MigrationTransport.NONE);
-                PerFileRequestScheduler core =
-                    new PerFileRequestScheduler(
-                        objects,
-                        store.settings(),
-                        effects,
-                        migrationTransport,
-                        MigrationSafetyRules.ALL);
                 ReplicaEntity entity =
                     new ReplicaEntity(
-                        context,
-                        core,
-                        objects,
-                        disk,
-                        store.leadership(),
-                        passivate,
-                        migrationContext);
-                core.begin();
-                return Behaviors.receive(ReplicaCommand.class)
-                    .onSignal(PostStop.class, s -> entity.stopped())
-                    .onAnyMessage(entity::receive)
-                    .build();
+                        file,
+                        new Environment(context, timers, store, disk, passivate, migrationContext));
+                return Behaviors.intercept(() -> entity.new StashBypass(), entity);
               });
         });
+  }
+
+  @Override
+  public ReplicaState emptyState() {
+    return ReplicaState.EMPTY;
+  }
+
+  @Override
+  public SnapshotAdapter<ReplicaState> snapshotAdapter() {
+    return new SnapshotAdapter<>() {
+      @Override
+      public Object toJournal(ReplicaState state) {
+        return new ReplicaStateMapping.Update(state, Objects.requireNonNull(commit));
+      }
+
+      @Override
+      public ReplicaState fromJournal(Object stored) {
+        if (stored instanceof Result.Failed<?> failed) {
+          unreadable = failed;
+          return emptyState();
+        }
+        return (ReplicaState) stored;
+      }
+    };
+  }
+
+  @Override
+  public SignalHandler<ReplicaState> signalHandler() {
+    return newSignalHandlerBuilder()
+        .onSignal(RecoveryCompleted.class, (state, signal) -> recovered(state))
+        .build();
+  }
+
+  private void recovered(ReplicaState state) {
+    if (unreadable != null) {
+      ActorRef<ReplicaCommand> self = environment.context().getSelf();
+      earlyCommands.forEach(self::tell);
+      earlyCommands.clear();
+      environment.passivate().accept(self);
+      return;
+    }
+    FileDataHandle objects =
+        environment.store().files().open(file, state.records(), prepared -> commit = prepared);
+    ReplicaCommandHandler started =
+        new ReplicaCommandHandler(environment, objects, () -> commit != null);
+    handler = started;
+    started.core().begin();
+    while (!earlyCommands.isEmpty()) {
+      started.receive(earlyCommands.remove());
+    }
+    wakeIfNeeded(started);
+  }
+
+  @Override
+  public CommandHandler<ReplicaCommand, ReplicaState> commandHandler() {
+    return this::onCommand;
+  }
+
+  private Effect<ReplicaState> onCommand(ReplicaState state, ReplicaCommand command) {
+    if (unreadable != null) {
+      refuse(command, unreadable.errno(), unreadable.detail());
+      return command instanceof Stop ? Effect().stop() : Effect().none();
+    }
+    ReplicaCommandHandler running = Objects.requireNonNull(handler);
+    running.receive(command);
+    ReplicaCommit prepared = commit;
+    if (prepared == null) {
+      return running.isFinished() ? Effect().stop() : Effect().none();
+    }
+    ReplicaState stored = rolledBack.orElse(state);
+    isPersisting = true;
+    return Effect()
+        .persist(stored.after(prepared))
+        .thenRun(() -> persisted(running, prepared, stored));
+  }
+
+  private void persisted(ReplicaCommandHandler running, ReplicaCommit ended, ReplicaState before) {
+    ended.cancel(); // never acknowledge a commit that the plugin has not submitted
+    Optional<Throwable> failure = ended.outcome().resultNow();
+    rolledBack = failure.map(_ -> before);
+    isPersisting = false;
+    commit = null;
+    running.core().commitDone(failure.orElse(null));
+    wakeIfNeeded(running);
+  }
+
+  /** Only the command handler can persist or stop, so a callback sends it a command. */
+  private void wakeIfNeeded(ReplicaCommandHandler running) {
+    if (commit != null || running.isFinished()) {
+      environment.context().getSelf().tell(new Wake());
+    }
+  }
+
+  /** Also called if the entity fails with an exception. */
+  private void stopped() {
+    if (commit != null) {
+      commit.cancel();
+    }
+    if (handler == null) {
+      environment.store().files().cancelReservation(file);
+    } else {
+      handler.core().onStopped();
+    }
+    earlyCommands.forEach(command -> refuse(command, Errno.EBUSY, "the replica was stopped"));
+  }
+
+  /**
+   * Keeps commands out of Pekko's stash, where reads and writes would wait for each sync. The
+   * scheduler decides what may run during a commit, and never starts a second one.
+   */
+  private final class StashBypass extends BehaviorInterceptor<ReplicaCommand, ReplicaCommand> {
+    StashBypass() {
+      super(ReplicaCommand.class);
+    }
+
+    @Override
+    public Behavior<ReplicaCommand> aroundReceive(
+        TypedActorContext<ReplicaCommand> context,
+        ReplicaCommand command,
+        ReceiveTarget<ReplicaCommand> entity) {
+      if (isPersisting) {
+        Objects.requireNonNull(handler).receive(command);
+      } else if (handler != null || unreadable != null) {
+        return entity.apply(context, command);
+      } else if (earlyCommands.size() < MAX_EARLY_COMMANDS
+          || command instanceof Stop
+          || command instanceof Passivate) {
+        earlyCommands.add(command);
+      } else {
+        refuse(command, Errno.EBUSY, "too many requests wait for this file");
+      }
+      return Behaviors.same();
+    }
+
+    /** The signal handler would miss a stop before the recovery has started. */
+    @Override
+    public Behavior<ReplicaCommand> aroundSignal(
+        TypedActorContext<ReplicaCommand> context,
+        Signal signal,
+        SignalTarget<ReplicaCommand> entity) {
+      if (signal instanceof PostStop) {
+        stopped();
+      }
+      return entity.apply(context, signal);
+    }
   }
 
   /** Creates an entity that refuses all requests and passivates, so that the next tries again. */
@@ -203,124 +304,6 @@ public final class ReplicaEntity {
                 return Behaviors.same();
               });
         });
-  }
-
-  private static String name(ActorContext<ReplicaCommand> context) {
-    return context.getSelf().path().name();
-  }
-
-  private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
-    boolean isRequest =
-        command instanceof ObjectRequestWithPayload
-            || command instanceof SmallIoBatchRequest
-            || !(command instanceof ReplicaCommand.Local);
-    if (isRequest && !leadership.serves()) {
-      refuse(command, Errno.EREMCHG, NOT_MASTER_MESSAGE);
-      if (leadership.hasEnded()) {
-        passivate.accept(context.getSelf());
-      }
-      return Behaviors.same();
-    }
-    switch (command) {
-      case ObjectRequestWithPayload t -> core.submit(new ReplicaRequest.ObjectIo(t));
-      case SmallIoBatchRequest b ->
-          disk.execute(
-              new SmallFileBatchExecutor(objects, b, leadership::serves, this::onDisk)::run);
-      case ReplicaCommand.Sync s ->
-          core.submit(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
-      case ReplicaCommand.Truncate t -> core.submit(ReplicaRequest.Truncate.of(t));
-      case ReplicaCommand.RuleOutTruncate r -> core.submit(ReplicaRequest.RuleOutTruncate.of(r));
-      case ReplicaCommand.Snapshots s ->
-          disk.execute(() -> objects.versions().ofStore().execute(s.request()));
-      case ReplicaCommand.TrimVersions t -> core.submit(ReplicaRequest.TrimVersions.of(t));
-      case ReplicaCommand.Coding c ->
-          refuse(c, Errno.EINVAL, "a request about coding was sent to a regular file");
-      case ReplicaCommand.FindSnapshotExtents f ->
-          core.submit(
-              new ReplicaRequest.FindSnapshotExtents(
-                  f.snapshot(), f.since(), f.fromObject(), f.replyTo()::tell));
-      case ReplicaCommand.Delete d -> core.submit(new ReplicaRequest.Delete(d.replyTo()::tell));
-      case ReplicaCommand.DeleteFiles d -> disk.execute(() -> deleteOthers(d));
-      case ReplicaCommand.Describe d -> core.submit(new ReplicaRequest.Describe(d.replyTo()::tell));
-      case ReplicaCommand.FindExtents f
-          when f.checks()
-              && migrationContext.isPresent()
-              && objects.migrationState() instanceof MigrationState.Migrated g ->
-          migrationContext.get().migrationClient().check(g.to(), migrationContext.get().file(), f);
-      case ReplicaCommand.FindExtents f when f.checks() ->
-          disk.execute(() -> f.replyTo().tell(check(f.fromObject())));
-      case ReplicaCommand.FindExtents f ->
-          core.submit(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
-      case ReplicaCommand.CopyRange c ->
-          refuse(c, Errno.EOPNOTSUPP, "server-side copy is not available on this node");
-      case ReplicaCommand.Free f -> LOG.warn("event=unknown message={}", f);
-      case ReplicaCommand.Move m -> core.submit(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
-      case ReplicaCommand.Receive r ->
-          core.submit(
-              new ReplicaRequest.PrepareTarget(
-                  r.number(), r.truncateEpoch(), r.from(), r.newestSnapshot(), r.replyTo()::tell));
-      case ReplicaCommand.Keep k ->
-          core.submit(
-              new ReplicaRequest.TakeOwnership(
-                  k.number(), k.truncateEpoch(), k.places(), k.former(), k.replyTo()::tell));
-      case ReplicaCommand.SyncOf s ->
-          core.submit(new ReplicaRequest.SyncOfFormerOsd(s.former(), s.replyTo()::tell));
-      case ReplicaCommand.GetSyncedEnd g ->
-          core.submit(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
-      case ReplicaCommand.CheckCopy c ->
-          refuse(c, Errno.EINVAL, "a request for a segment replica was sent to a regular file");
-      case ReplicaCommand.Discard d ->
-          core.submit(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
-      case CopyRead r -> core.copyRead();
-      case Paced p -> core.paced(p.ticket());
-      case Copied c -> core.copied(c.ticket(), c.object(), c.bytes(), c.result());
-      case MigrationReply a -> core.onMigrationReply(a.ticket(), a.result());
-      case MigrationTimer d -> core.onMigrationTimer(Duration.ofMillis(d.waited().millis()));
-      case ReadDone d -> core.readDone();
-      case CommitDone d -> core.commitDone(d.failure());
-      case CommitTimer d -> core.onTimer();
-      case Resume g -> core.resume();
-      case Wake w -> {}
-      case Passivate l -> passivate.accept(context.getSelf());
-      case Stop s -> {
-        stopping = true;
-        core.stop();
-      }
-      case ReplicaCommand.Local other -> LOG.warn("event=unknown message={}", other);
-    }
-    return stopping && core.isIdle() ? Behaviors.stopped() : Behaviors.same();
-  }
-
-  private void onDisk(Duration delay, Runnable work) {
-    (delay.isZero()
-            ? disk
-            : CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, disk))
-        .execute(work);
-  }
-
-  private void deleteOthers(ReplicaCommand.DeleteFiles command) {
-    var unused =
-        objects
-            .deleteOthers(command.inodes())
-            .thenAccept(deleted -> command.replyTo().tell(Result.ok(deleted)));
-  }
-
-  /**
-   * Verifies the file's data. It reads only the index, so it can run concurrently with other
-   * requests.
-   */
-  private Result<ReplicaExtents> check(long from) {
-    try {
-      return Result.ok(objects.check(from));
-    } catch (ObjectStoreException e) {
-      return Result.failed(e.errno(), e.detail());
-    }
-  }
-
-  /** Also called if the entity fails with an exception. */
-  private Behavior<ReplicaCommand> stopped() {
-    core.onStopped();
-    return Behaviors.same();
   }
 
   /** Fails a command, if it expects a reply. */
@@ -356,176 +339,6 @@ public final class ReplicaEntity {
       case ReplicaCommand.FindSnapshotExtents f -> f.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}
-    }
-  }
-
-  /** Executes the core's effects. */
-  private record ActorEffects(
-      ActorContext<ReplicaCommand> context,
-      TimerScheduler<ReplicaCommand> timers,
-      Executor disk,
-      GroupLeadershipTerm leadership,
-      ObjectStoreWithLeadership.ReadRedirector redirector,
-      Consumer<ActorRef<ReplicaCommand>> passivate)
-      implements PerFileRequestScheduler.ReplicaEffects {
-    @Override
-    public boolean tryRedirect(
-        ObjectReadPlan range, ReadRedirectRequestFields reader, ObjectResponder answer) {
-      Optional<ReadRedirect> redirectTarget = redirector.redirect(range, reader);
-      if (redirectTarget.isEmpty()) {
-        return false;
-      }
-      if (answer.begin()) {
-        if (leadership.serves()) { // the redirected read takes effect at this check
-          answer.failed(Errno.EREMOTE, redirectTarget.get().encode());
-        } else {
-          answer.failed(Errno.EREMCHG, NOT_MASTER_MESSAGE);
-        }
-      }
-      return true;
-    }
-
-    @Override
-    public void read(ObjectReadPlan range, ObjectResponder answer) {
-      ActorRef<ReplicaCommand> self = context.getSelf();
-      Runnable read =
-          () -> {
-            try {
-              if (!answer.begin()) {
-                return; // the client has given up, so skip the disk access
-              }
-              MemorySegment scratch =
-                  ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes());
-              MemorySegment bytes = range.read(scratch);
-              if (leadership.serves()) {
-                ObjectIoResult with = range.replyMetadata();
-                answer.read(bytes, with.incarnation(), (int) with.end(), with.sequence());
-              } else {
-                answer.failed(
-                    Errno.EREMCHG, NOT_MASTER_MESSAGE); // a new master may have newer data
-              }
-            } catch (ObjectStoreException e) {
-              answer.failed(e.errno(), e.detail());
-            } finally {
-              self.tell(new ReadDone());
-            }
-          };
-      if (range.scratchBytes() <= MAX_INLINE_READ_BYTES) {
-        CallerRunsThread.readInlineOrInPool(read, disk);
-      } else {
-        disk.execute(read);
-      }
-    }
-
-    @Override
-    public void watchCommit(CompletionStage<Void> commit) {
-      ActorRef<ReplicaCommand> self = context.getSelf();
-      var unused = commit.whenComplete((nothing, failure) -> self.tell(new CommitDone(failure)));
-    }
-
-    @Override
-    public void wakeAfter(Duration delay) {
-      timers.startSingleTimer(CommitTimer.class, new CommitTimer(), delay);
-    }
-
-    @Override
-    public void scheduleResume() {
-      context.getSelf().tell(new Resume());
-    }
-
-    @Override
-    public void failed(Throwable why) {
-      if (isStorageFailure(why)) { // already logged once for all files
-        LOG.debug("replica={} event=commit-failed", name(context), why);
-      } else {
-        LOG.error("replica={} event=commit-failed", name(context), why);
-      }
-      passivate.accept(context.getSelf());
-    }
-
-    private static boolean isStorageFailure(Throwable why) {
-      Throwable root =
-          why instanceof CompletionException && why.getCause() != null ? why.getCause() : why;
-      return root instanceof ObjectStoreException
-          || root instanceof StoreException
-          || root instanceof IOException;
-    }
-
-    @Override
-    public void unsyncedDataDropped(int objects) {
-      LOG.error(
-          "replica={} event=unsynced-data-lost objects={} cause=no-room", name(context), objects);
-    }
-  }
-
-  /** Sends migration requests and delivers their results to the entity as messages. */
-  private static final class ActorMigrationTransport implements MigrationTransport {
-    /** An entity is passivated after a few minutes without messages. */
-    private static final long KEEP_ALIVE_NANOS = Duration.ofSeconds(10).toNanos();
-
-    private final ActorRef<ReplicaCommand> self;
-    private final TimerScheduler<ReplicaCommand> timers;
-    private final Executor disk;
-    private final MigrationContext migrationContext;
-    private long wokenAt = System.nanoTime();
-
-    ActorMigrationTransport(
-        ActorContext<ReplicaCommand> context,
-        TimerScheduler<ReplicaCommand> timers,
-        Executor disk,
-        MigrationContext migrationContext) {
-      this.self = context.getSelf();
-      this.timers = timers;
-      this.disk = disk;
-      this.migrationContext = migrationContext;
-    }
-
-    @Override
-    public void copy(ObjectTransfer objectTransfer) {
-      if (System.nanoTime() - wokenAt > KEEP_ALIVE_NANOS) {
-        wokenAt = System.nanoTime();
-        migrationContext.migrationClient().wake(migrationContext.osd(), migrationContext.file());
-      }
-      migrationContext
-          .migrationClient()
-          .copy(
-              migrationContext.file(),
-              objectTransfer,
-              disk,
-              () -> self.tell(new CopyRead()),
-              (ticket, object, bytes, result) ->
-                  self.tell(new Copied(ticket, object, bytes, result)));
-    }
-
-    @Override
-    public void pace(long ticket, long bytes) {
-      var unused =
-          migrationContext
-              .migrationClient()
-              .pace(bytes)
-              .thenRun(() -> self.tell(new Paced(ticket)));
-    }
-
-    @Override
-    public void ask(long ticket, OutgoingMigrationRequest migrationRequest) {
-      var unused =
-          migrationContext
-              .migrationClient()
-              .ask(migrationContext, migrationRequest)
-              .thenAccept(result -> self.tell(new MigrationReply(ticket, result)));
-    }
-
-    @Override
-    public void forward(MigrationState.Migrated where, ReplicaRequest request) {
-      migrationContext.migrationClient().forward(where, migrationContext.file(), request);
-    }
-
-    @Override
-    public void wakeMoveAfter(Duration delay) {
-      timers.startSingleTimer(
-          MigrationTimer.class,
-          new MigrationTimer(new StallExcludingClock(delay, System::nanoTime)),
-          delay);
     }
   }
 }

@@ -53,6 +53,10 @@ final class UnwrittenBytes {
     return decoded;
   }
 
+  long end() {
+    return end;
+  }
+
   int encodedBytes() {
     return Long.BYTES + 1 + gaps.size() * (Long.BYTES + Short.BYTES);
   }

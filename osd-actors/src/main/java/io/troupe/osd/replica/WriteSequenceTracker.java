@@ -538,4 +538,10 @@ final class WriteSequenceTracker {
         && a.kind() == b.kind()
         && a.kind() != ChangeKind.CUT;
   }
+
+  /** Returns the last committed rank of a commit's state; 0 if its format is unknown. */
+  static long lastCommittedIn(byte[] note) {
+    List<CommittedSpan> committed = decode(Optional.of(note), true).spans();
+    return committed.isEmpty() ? 0 : committed.getLast().last();
+  }
 }

@@ -245,7 +245,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
         .map(
             master ->
                 new ObjectStoreWithLeadership(
-                    master::open,
+                    master.store(),
                     settings,
                     master.leadership(),
                     (range, reader) -> redirect(master, range, reader),

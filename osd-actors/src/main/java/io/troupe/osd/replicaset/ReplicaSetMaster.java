@@ -20,7 +20,6 @@ import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.BackgroundDataScrubber;
-import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
@@ -217,8 +216,8 @@ final class ReplicaSetMaster {
     return true;
   }
 
-  FileDataHandle open(FileId file) throws ObjectStoreException {
-    return store.open(file);
+  ObjectStore store() {
+    return store;
   }
 
   /** See {@link ObjectStoreWithLeadership.ReadRedirector}. */

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -99,12 +100,12 @@ public final class FileDataHandle {
   /** The last commit of changes included all of the file's blocks below this location. */
   private long takenBelow;
 
+  private final Consumer<ReplicaCommit> persist;
+
   FileDataHandle(
-      ObjectStore store,
-      FileId file,
-      OsdFileLifecycleRecord record,
-      ObjectIndex.LastCommit lastCommit) {
-    this.lastCommit = lastCommit;
+      ObjectStore store, FileId file, ReplicaRecords recovered, Consumer<ReplicaCommit> persist) {
+    this.persist = persist;
+    this.lastCommit = recovered.lastCommit;
     this.hasCommitRecord = lastCommit.commitRecord().isPresent();
     this.syncedEnd =
         lastCommit
@@ -123,7 +124,7 @@ public final class FileDataHandle {
     this.writer = new ObjectBlockWriter(store, checksummedBlockIo, maps, inlineDataPolicy);
     this.fileDataReader = new FileDataReader(this, store, file, maps);
     this.versions = new FileVersions(this, store, file);
-    this.record = record;
+    this.record = recovered.lifecycle;
     this.incarnation = store.incarnations().of(file);
   }
 
@@ -461,9 +462,19 @@ public final class FileDataHandle {
       Durability durability) {
     versionCommit = preserving;
     return preserving.watch(
-        store
-            .groupCommitter()
-            .submit(preserving.withSegments(segments), change, reclaims, durability));
+        submit(preserving.withSegments(segments), change, reclaims, durability));
+  }
+
+  private CompletionStage<Void> submit(
+      Set<Integer> segments,
+      PerFileObjectIndexUpdate change,
+      boolean reclaims,
+      Durability durability) {
+    var request =
+        new ObjectStoreGroupCommitter.CommitRequest(
+            segments, change, reclaims, durability, new CompletableFuture<>());
+    persist.accept(new ReplicaCommit(store.groupCommitter(), request));
+    return request.done();
   }
 
   /** Adds all writes since the last commit, and returns the segments to force. */
@@ -691,7 +702,7 @@ public final class FileDataHandle {
         new Commit.Truncate(
             new PurgeProgress(new BlockExtentList(), purgeCursor, purgedVersion, false), renewed);
     PerFileObjectIndexUpdate change = PerFileObjectIndexUpdate.of(file, Optional.of(renewed));
-    return store.groupCommitter().submit(Set.of(), change, true, Durability.INTERVAL);
+    return submit(Set.of(), change, true, Durability.INTERVAL);
   }
 
   // ---- migration
@@ -709,7 +720,7 @@ public final class FileDataHandle {
     inFlight = new Commit.UpdateMigrationState(after);
     PerFileObjectIndexUpdate change =
         PerFileObjectIndexUpdate.of(file, Optional.empty()).with(record, after);
-    return store.groupCommitter().submit(Set.of(), change, true, Durability.SYNC);
+    return submit(Set.of(), change, true, Durability.SYNC);
   }
 
   /**

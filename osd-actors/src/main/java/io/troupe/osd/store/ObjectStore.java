@@ -29,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -350,6 +351,39 @@ public final class ObjectStore implements AutoCloseable {
     return opened(file);
   }
 
+  /**
+   * Opens a file that the caller has {@linkplain #reserve reserved}. The handle takes the
+   * reservation over.
+   *
+   * @param recovered the file's records, read after the reservation
+   * @param persist receives each commit that the handle prepares
+   */
+  public FileDataHandle open(
+      FileId file, ReplicaRecords recovered, Consumer<ReplicaCommit> persist) {
+    return new FileDataHandle(this, file, recovered, persist);
+  }
+
+  /** Keeps batches and previous owners from changing a file's records. May wait for the disk. */
+  public void reserve(FileId file) throws ObjectStoreException {
+    openFileTracker.acquire(file);
+    try {
+      prepare(file);
+    } catch (ObjectStoreException | RuntimeException e) {
+      cancelReservation(file);
+      throw e;
+    }
+  }
+
+  /** Releases a file that was reserved but not opened. */
+  public void cancelReservation(FileId file) {
+    left(file, false);
+  }
+
+  /** Reads a file's committed records. */
+  public ReplicaRecords recordsOf(FileId file) throws ObjectStoreException {
+    return new ReplicaRecords(index.file(file), index.commitRecord(file));
+  }
+
   /** Opens a file that is not in use, and keeps others out until it is released. */
   Optional<FileDataHandle> openExclusively(FileId file) throws ObjectStoreException {
     return !groupCommitter.isCommitting(file) && openFileTracker.tryAcquireExclusive(file)
@@ -357,13 +391,17 @@ public final class ObjectStore implements AutoCloseable {
         : Optional.empty();
   }
 
+  private void prepare(FileId file) throws ObjectStoreException {
+    groupCommitter.awaitCommitOf(file);
+    blockMaps.drop(file); // the last owner may not have seen the outcome of its commit
+    objectStoreIdentity.beforeOpen(file);
+    snapshotSets.load(file);
+  }
+
   private FileDataHandle opened(FileId file) throws ObjectStoreException {
     try {
-      groupCommitter.awaitCommitOf(file);
-      blockMaps.drop(file); // the last owner may not have seen the outcome of its commit
-      objectStoreIdentity.beforeOpen(file);
-      snapshotSets.load(file);
-      return new FileDataHandle(this, file, index.file(file), index.commitRecord(file));
+      prepare(file);
+      return open(file, recordsOf(file), ReplicaCommit::submit);
     } catch (ObjectStoreException | RuntimeException e) {
       left(file, false);
       throw e;
@@ -435,7 +473,7 @@ public final class ObjectStore implements AutoCloseable {
     return sizes.objectsPerStep();
   }
 
-  OsdId osd() {
+  public OsdId osd() {
     return osd;
   }
 

@@ -33,8 +33,14 @@ import org.jspecify.annotations.Nullable;
  * share the next. Thread-safe.
  */
 final class ObjectStoreGroupCommitter {
-  /** Changes of one file. */
-  private record CommitRequest(
+  /**
+   * Changes of one file.
+   *
+   * @param segments the segments with blocks that the changes add to the index
+   * @param durability applies to the index. Segments are always forced, or indexed blocks that were
+   *     lost would look damaged
+   */
+  record CommitRequest(
       Set<Integer> segments,
       PerFileObjectIndexUpdate change,
       boolean reclaims,
@@ -91,44 +97,35 @@ final class ObjectStoreGroupCommitter {
   /**
    * Starts to make changes durable.
    *
-   * @param dirtySegments the segments with blocks that the changes add to the index
-   * @param durability applies to the index. Segments are always forced, or indexed blocks that were
-   *     lost would look damaged
    * @throws IllegalStateException if the file has a commit in flight
    */
-  synchronized CompletionStage<Void> submit(
-      Set<Integer> dirtySegments,
-      PerFileObjectIndexUpdate change,
-      boolean reclaims,
-      Durability durability) {
-    CommitRequest r =
-        new CommitRequest(dirtySegments, change, reclaims, durability, new CompletableFuture<>());
+  synchronized void submit(CommitRequest r) {
+    PerFileObjectIndexUpdate change = r.change();
     if (closed) {
       r.done()
           .completeExceptionally(
               new ObjectStoreException(Errno.EBUSY, "the object store is closed"));
-      return r.done();
+      return;
     }
     if (inFlight.putIfAbsent(change.file(), r.done()) != null) {
       throw new IllegalStateException("a commit of file " + change.file() + " is in progress");
     }
-    if (dirtySegments.isEmpty()
+    if (r.segments().isEmpty()
         && (change.record().filter(OsdFileLifecycleRecord::isDeleted).isPresent()
-            || (reclaims && isCollecting.get()))) {
+            || (r.reclaims() && isCollecting.get()))) {
       deletions.add(r);
       commitDeletions();
-      return r.done();
+      return;
     }
-    if (dirtySegments.isEmpty() && !grouping) {
-      commitTogether(List.of(r), reclaims);
-      return r.done();
+    if (r.segments().isEmpty() && !grouping) {
+      commitTogether(List.of(r), r.reclaims());
+      return;
     }
     waiting.add(r);
     if (!scheduled) {
       scheduled = true;
       thread.execute(this::syncWaiting);
     }
-    return r.done();
   }
 
   /** Puts all changes that the action submits into the same group. */

@@ -35,14 +35,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
-import org.apache.pekko.persistence.state.javadsl.DurableStateStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commits of replicas are revisions of a durable state in the persistence plugin. */
+/** Commits of replicas share the batches of the persistence plugin. */
 @SuppressWarnings("NullAway.Init")
 final class ObjectIndexPersistenceAdapterTest {
   private static ActorTestKit kit;
@@ -65,14 +63,14 @@ final class ObjectIndexPersistenceAdapterTest {
   }
 
   @Test
-  void eachSyncIsOneRevisionAndWritesInlineDataOnce(@TempDir Path objects) throws Exception {
+  void aSyncWritesInlineDataOnceAndNoStateRecord(@TempDir Path objects) throws Exception {
     byte[] data = new byte[16 << 10];
     new Random(1).nextBytes(data);
     OsdId osd = new OsdId(new UUID(1, 1));
     ObjectStore.Sizes sizes = new ObjectStore.Sizes(1 << 20, 1 << 20, 1 << 20);
     try (ObjectStore replicas = ObjectStore.open(objects, store, journal.local(), osd, sizes)) {
       FileDataHandle file = replicas.open(new FileId(new VolumeId(new UUID(2, 2)), 2));
-      long revision = revisionOf(ObjectIndexPersistenceAdapter.LOCAL_ID);
+
       long logged = store.stats().walBytes();
 
       for (int i = 0; i < 10; i++) {
@@ -81,9 +79,8 @@ final class ObjectIndexPersistenceAdapterTest {
         file.committed();
       }
 
-      assertThat(revisionOf(ObjectIndexPersistenceAdapter.LOCAL_ID)).isEqualTo(revision + 10);
       assertThat(store.stats().walBytes() - logged).isBetween(10L * data.length, 15L * data.length);
-      assertThat(count("state")).isEqualTo(1);
+      assertThat(count("state")).isZero();
       assertThat(count("journal.events")).isZero();
       file.release();
     }
@@ -98,15 +95,15 @@ final class ObjectIndexPersistenceAdapterTest {
       commits.add(set.commit(put(set, replica), Durability.SYNC));
     }
 
-    assertThat(log.accept().size()).as("one record and the state").isEqualTo(2);
+    assertThat(log.accept().size()).isEqualTo(1);
     await(commits.getFirst());
     assertThat(commits.getLast().toCompletableFuture()).isNotDone();
-    assertThat(log.accept().size()).isEqualTo(50);
+    assertThat(log.accept().size()).isEqualTo(49);
 
     assertThat(await(commits.getLast())).isEqualTo(2);
-    assertThat(revisionOf("Replicas|set-1")).isEqualTo(2);
+
     assertThat(count("set-1.osd.object")).isEqualTo(50);
-    assertThat(count("set-1.osd.store")).as("the state is in a range of the set").isEqualTo(1);
+    assertThat(count("set-1.osd.store")).isZero();
   }
 
   @Test
@@ -122,7 +119,7 @@ final class ObjectIndexPersistenceAdapterTest {
 
     List<Integer> sizes = List.of(log.accept().size(), log.accept().size(), log.accept().size());
 
-    assertThat(sizes).containsExactly(2, 3, 2);
+    assertThat(sizes).containsExactly(1, 2, 1);
   }
 
   @Test
@@ -177,7 +174,7 @@ final class ObjectIndexPersistenceAdapterTest {
   }
 
   @Test
-  void aRevisionOfAnotherMasterMakesClientsRetry() throws Exception {
+  void aCommitOfAnotherMasterMakesClientsRetry() throws Exception {
     SetLog log = new SetLog(5);
     ObjectIndexRecordStore former = journal.ofSet(5, log);
     CompletionStage<Long> first = former.commit(put(former, 0), Durability.SYNC);
@@ -202,13 +199,6 @@ final class ObjectIndexPersistenceAdapterTest {
 
   private static <T> T await(CompletionStage<T> stage) throws Exception {
     return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
-  }
-
-  private static long revisionOf(String persistenceId) throws Exception {
-    DurableStateStore<?> plugin =
-        DurableStateStoreRegistry.get(kit.system().classicSystem())
-            .getDurableStateStoreFor(DurableStateStore.class, "lsm-journal.durable-state");
-    return await(plugin.getObject(persistenceId)).revision();
   }
 
   private static int count(String index) {

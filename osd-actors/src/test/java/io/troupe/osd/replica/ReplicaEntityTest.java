@@ -2,6 +2,7 @@ package io.troupe.osd.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -19,6 +20,9 @@ import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
+import io.troupe.lsm.pekko.LsmPluginConfig;
+import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.lsm.pekko.StateMapping;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.sharding.group.GroupLeadershipTerm;
@@ -27,6 +31,7 @@ import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -41,8 +47,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
+import org.apache.pekko.persistence.state.javadsl.DurableStateStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class ReplicaEntityTest {
   private static final int OBJECT = 8192;
@@ -54,13 +63,33 @@ final class ReplicaEntityTest {
   private static final Duration SHORT_WAIT = Duration.ofMillis(60);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final ActorTestKit kit = ActorTestKit.create();
+  private final ActorTestKit kit;
 
   private final SimObjectStore store = new SimObjectStore();
-  private final TestProbe<Result<Done>> done = kit.createTestProbe();
-  private ActorRef<ReplicaCommand> replica = start(Runnable::run);
+  private final TestProbe<Result<Done>> done;
+  private ActorRef<ReplicaCommand> replica;
 
-  ReplicaEntityTest() throws IOException {}
+  ReplicaEntityTest(@TempDir Path directory) throws IOException {
+    kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(
+                    """
+    lsm-journal.store { reserve = 1MiB, wal-segment-size = 1MiB }
+    pekko.actor.testkit.typed.default-timeout = 60s
+    """)
+                .withFallback(LsmPluginConfig.forDirectory(directory)));
+    done = kit.createTestProbe();
+    map(mappingOf(store));
+    replica = start(Runnable::run);
+  }
+
+  private static StateMapping mappingOf(SimObjectStore served) {
+    return new ReplicaStateMapping(_ -> Optional.of(served.current()));
+  }
+
+  private void map(StateMapping mapping) {
+    LsmStores.get(kit.system()).mapStates(ReplicaStateMapping.ENTITY_TYPE, mapping);
+  }
 
   @AfterEach
   void stop() {
@@ -70,7 +99,7 @@ final class ReplicaEntityTest {
   private ActorRef<ReplicaCommand> start(Executor disk) {
     return kit.spawn(
         ReplicaEntity.create(
-            ObjectStoreWithLeadership.sole(store::open, SETTINGS),
+            ObjectStoreWithLeadership.sole(store.current(), SETTINGS),
             FILE,
             disk,
             self -> self.tell(new ReplicaEntity.Stop()),
@@ -84,7 +113,7 @@ final class ReplicaEntityTest {
     ActorRef<ReplicaCommand> leaving =
         kit.spawn(
             ReplicaEntity.create(
-                ObjectStoreWithLeadership.sole(store::open, SETTINGS),
+                ObjectStoreWithLeadership.sole(store.current(), SETTINGS),
                 other,
                 Runnable::run,
                 shard.ref()::tell,
@@ -203,7 +232,7 @@ final class ReplicaEntityTest {
     GroupMasterLease elected = new GroupMasterLease(new MasterEpoch(2), Instant.MAX);
     ObjectStoreWithLeadership served =
         new ObjectStoreWithLeadership(
-            store::open,
+            store.current(),
             SETTINGS,
             GroupLeadershipTerm.inCurrentEpoch(
                 () -> serves.get() ? elected : GroupMasterLease.NONE),
@@ -419,10 +448,12 @@ final class ReplicaEntityTest {
   void punchesDoNotRewriteMoreInlineDataThanACommitHolds() throws Exception {
     SimObjectStore inlining = new SimObjectStore(64);
     inlining.limitCommits(5_000);
+    kit.stop(replica);
+    map(mappingOf(inlining));
     replica =
         kit.spawn(
             ReplicaEntity.create(
-                ObjectStoreWithLeadership.sole(inlining::open, SETTINGS),
+                ObjectStoreWithLeadership.sole(inlining.current(), SETTINGS),
                 FILE,
                 Runnable::run,
                 self -> {},
@@ -546,7 +577,7 @@ final class ReplicaEntityTest {
   @Test
   void incarnationSurvivesACleanStopButNotACrash() throws Exception {
     RecordingResponder write = write(0, 0, 0, 1);
-    long incarnation = write.incarnation.get(5, TimeUnit.SECONDS);
+    long incarnation = write.incarnation.get(60, TimeUnit.SECONDS);
     assertThat(sync().receiveMessage(TIMEOUT))
         .isEqualTo(Result.ok(new DataSyncReply(incarnation, BootId.ID, true)));
     write(0, 0, 0, 2).ok();
@@ -628,6 +659,88 @@ final class ReplicaEntityTest {
       CompletableFuture.anyOf(w.bytes, w.errno).get(60, TimeUnit.SECONDS);
     }
     assertOk(sync());
+  }
+
+  @Test
+  void eachPersistedStateIsTheOneThatItsIdReadsBack() throws Exception {
+    LinkedBlockingQueue<ReplicaState> persisted = new LinkedBlockingQueue<>();
+    map(
+        new StateMapping() {
+          @Override
+          public Optional<Object> read(String id, Optional<Object> own) {
+            return mappingOf(store).read(id, own);
+          }
+
+          @Override
+          public Optional<CompletionStage<Void>> write(String id, Object update) {
+            persisted.add(((ReplicaStateMapping.Update) update).state());
+            return mappingOf(store).write(id, update);
+          }
+        });
+
+    write(0, 1, 0, 1, 2, 3).ok();
+    assertOk(sync());
+    ReplicaState synced = storedState();
+    assertThat(persisted.remove()).usingRecursiveComparison().isEqualTo(synced);
+    assertThat(synced.sizeBytes(OBJECT)).hasValue(OBJECT + 3);
+
+    assertOk(truncate(1, OBJECT + 1));
+    ReplicaState truncated = storedState();
+    assertThat(persisted.remove()).usingRecursiveComparison().isEqualTo(truncated);
+    assertThat(truncated.sizeBytes(OBJECT)).hasValue(OBJECT + 1);
+    assertThat(truncated.truncateEpoch()).isEqualTo(1);
+
+    store.refuse(Optional.of(StoreException.Kind.NO_SPACE));
+    assertFailed(truncate(2, 0), Errno.ENOSPC);
+    store.refuse(Optional.empty());
+    persisted.clear();
+    write(1, 0, 0, 4).ok();
+    assertOk(sync());
+    assertThat(persisted.remove()).usingRecursiveComparison().isEqualTo(storedState());
+    assertThat(storedState().truncateEpoch()).isEqualTo(1);
+    assertThat(storedState().version()).isGreaterThan(synced.version());
+  }
+
+  @Test
+  void takesItsStateFromThePluginOnly() throws Exception {
+    assertOk(truncate(3, 0));
+    ReplicaState older = storedState();
+    assertOk(truncate(4, 0));
+
+    map((id, own) -> Optional.of(older));
+    crash();
+
+    assertThat(read(0, 0, 1).truncateEpoch.get(60, TimeUnit.SECONDS)).isEqualTo(3);
+  }
+
+  @Test
+  void anUnreadableStateFailsRequestsAndReleasesTheFile() throws Exception {
+    kit.stop(replica);
+    map((id, own) -> Optional.of(Result.failed(Errno.EIO, "unreadable")));
+    TestProbe<ActorRef<ReplicaCommand>> shard = kit.createTestProbe();
+    replica =
+        kit.spawn(
+            ReplicaEntity.create(
+                ObjectStoreWithLeadership.sole(store.current(), SETTINGS),
+                FILE,
+                Runnable::run,
+                shard.ref()::tell,
+                Optional.empty()));
+
+    assertThat(read(0, 0, 1).failed()).isEqualTo(Errno.EIO);
+    shard.receiveMessage(TIMEOUT).tell(new ReplicaEntity.Stop());
+
+    done.expectTerminated(replica, TIMEOUT);
+    assertThat(store.current().stopOpening()).isEmpty();
+  }
+
+  private ReplicaState storedState() throws Exception {
+    DurableStateStore<?> plugin =
+        DurableStateStoreRegistry.get(kit.system().classicSystem())
+            .getDurableStateStoreFor(DurableStateStore.class, "lsm-journal.durable-state");
+    String id = ReplicaStateMapping.persistenceId(SimObjectStore.OSD, FILE).id();
+    return (ReplicaState)
+        plugin.getObject(id).toCompletableFuture().get(60, TimeUnit.SECONDS).value().orElseThrow();
   }
 
   private long incarnation() throws ObjectStoreException {

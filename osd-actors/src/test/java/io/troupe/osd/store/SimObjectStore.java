@@ -282,6 +282,11 @@ public final class SimObjectStore {
     return disk.isDead();
   }
 
+  /** Returns the store since the last restart. */
+  public ObjectStore current() {
+    return store;
+  }
+
   public FileDataHandle open(FileId file) throws ObjectStoreException {
     return store.open(file);
   }
