@@ -65,11 +65,11 @@ record CachedReadCoherence(DelegationClient holder, OpenFileTable files, LongPre
 
   /**
    * Returns the stamp for a Java stream, which needs no delegation. It covers this client's
-   * changes, and those of other clients that this client has learned of. A locked file has none,
-   * because nothing announces the writes of the lock's previous holder.
+   * changes, and those of other clients that this client has learned of. Locking the file changes
+   * it, because nothing announces the writes of the lock's previous holder.
    */
   Optional<Object> streamStamp(OpenInode open) {
-    return isLocked.test(open.file().inode()) ? Optional.empty() : stamp(open, OptionalLong.of(0));
+    return stamp(open, OptionalLong.of(isLocked.test(open.file().inode()) ? 1 : 0));
   }
 
   private static Optional<Object> stamp(OpenInode open, OptionalLong grant) {

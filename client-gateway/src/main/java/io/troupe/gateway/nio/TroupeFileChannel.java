@@ -119,6 +119,10 @@ final class TroupeFileChannel extends FileChannel {
     return readNext(destination, false);
   }
 
+  void discardReadAhead() {
+    inodes.closeStream(handle, this);
+  }
+
   /** Reads at the position. Only streams read ahead, and their buffers are byte arrays. */
   int readNext(ByteBuffer destination, boolean readsAhead) throws IOException {
     requireReadable();

@@ -181,12 +181,14 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
 
   @Override
   public InputStream newInputStream(Path path, OpenOption... options) throws IOException {
-    NioOpenMode mode = NioOpenMode.of(new HashSet<>(List.of(options)));
+    Set<OpenOption> all = new HashSet<>(List.of(options));
+    boolean readsAhead = all.remove(TroupeOpenOption.READ_AHEAD);
+    NioOpenMode mode = NioOpenMode.of(all);
     if (mode.write()) {
       throw new UnsupportedOperationException(
           "an input stream cannot be opened with WRITE or APPEND");
     }
-    return new TroupeInputStream(channel(path, mode));
+    return new TroupeInputStream(channel(path, mode), readsAhead);
   }
 
   @Override

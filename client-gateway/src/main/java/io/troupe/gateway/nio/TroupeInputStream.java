@@ -1,19 +1,26 @@
 package io.troupe.gateway.nio;
 
+import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** An input stream over a channel, which reads through the volume's read-ahead. */
+/**
+ * An input stream over a channel. By default each read returns current data, and only calls that
+ * consume the rest of the file read ahead: the Java client holds no delegations, so it does not
+ * learn of other clients' writes. A snapshot's file cannot change, and is always read ahead.
+ */
 final class TroupeInputStream extends InputStream {
   private static final int COPY_BYTES = 1 << 18;
 
   private final TroupeFileChannel channel;
+  private final boolean readsAhead;
 
-  TroupeInputStream(TroupeFileChannel channel) {
+  TroupeInputStream(TroupeFileChannel channel, boolean readsAhead) {
     this.channel = channel;
+    this.readsAhead = readsAhead || SnapshotInodeNumbers.isInSnapshot(channel.inode());
   }
 
   @Override
@@ -24,7 +31,7 @@ final class TroupeInputStream extends InputStream {
 
   @Override
   public int read(byte[] to, int at, int length) throws IOException {
-    return channel.readNext(ByteBuffer.wrap(to, at, length), true);
+    return channel.readNext(ByteBuffer.wrap(to, at, length), readsAhead);
   }
 
   @Override
@@ -37,10 +44,14 @@ final class TroupeInputStream extends InputStream {
   @Override
   public long transferTo(OutputStream out) throws IOException {
     long done = 0;
-    byte[] buffer = new byte[COPY_BYTES];
-    for (int n = read(buffer); n >= 0; n = read(buffer)) {
-      out.write(buffer, 0, n);
-      done += n;
+    ByteBuffer buffer = ByteBuffer.allocate(COPY_BYTES);
+    try {
+      while (channel.readNext(buffer.clear(), true) >= 0) {
+        out.write(buffer.array(), 0, buffer.position());
+        done += buffer.position();
+      }
+    } finally {
+      channel.discardReadAhead();
     }
     return done;
   }

@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.gateway.nio.TroupeOpenOption;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.DifferentialFileSystemFuzzer;
 import java.io.ByteArrayInputStream;
@@ -19,6 +20,7 @@ import java.io.OutputStream;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystemAlreadyExistsException;
 import java.nio.file.FileSystemNotFoundException;
@@ -163,7 +165,7 @@ final class NioFileSystemIntegrationTest {
     byte[] bytes = new byte[6 * mib];
     new Random(1).nextBytes(bytes);
     Path file = Files.write(home.getPath("/read-ahead"), bytes);
-    try (InputStream in = Files.newInputStream(file);
+    try (InputStream in = Files.newInputStream(file, TroupeOpenOption.READ_AHEAD);
         FileChannel writer = FileChannel.open(file, StandardOpenOption.WRITE)) {
       assertThat(in.readNBytes(mib)).isEqualTo(Arrays.copyOf(bytes, mib));
 
@@ -178,6 +180,55 @@ final class NioFileSystemIntegrationTest {
       assertThat(in.readAllBytes()).containsExactly(7);
     }
     Files.delete(file);
+  }
+
+  @Test
+  void aStreamSeesAnotherClientsOverwriteTruncateAndAppend() throws IOException {
+    int mib = 1 << 20;
+    Path file = Files.write(home.getPath("/shared"), new byte[4 * mib]);
+    try (FileSystem other = openWithAnotherClient();
+        FileChannel writer = FileChannel.open(other.getPath("/shared"), StandardOpenOption.WRITE);
+        InputStream in = Files.newInputStream(file)) {
+      assertThat(in.readNBytes(mib / 2)).hasSize(mib / 2);
+
+      writer.write(ByteBuffer.wrap(new byte[] {7}), mib / 2);
+      assertThat(in.read()).isEqualTo(7);
+
+      writer.truncate(mib / 2 + 3);
+      assertThat(in.readNBytes(100)).hasSize(2);
+
+      writer.write(ByteBuffer.wrap(new byte[] {8}), mib / 2 + 3);
+      writer.force(true);
+      assertThat(in.readAllBytes()).containsExactly(8);
+    }
+    Files.delete(file);
+  }
+
+  @Test
+  void eachLockDiscardsWhatAStreamHasReadAhead() throws IOException {
+    int step = 1 << 18;
+    Path file = Files.write(home.getPath("/locked"), new byte[16 * step]);
+    try (FileSystem other = openWithAnotherClient();
+        FileChannel writer = FileChannel.open(other.getPath("/locked"), StandardOpenOption.WRITE);
+        FileChannel locker = FileChannel.open(file, StandardOpenOption.WRITE);
+        InputStream in = Files.newInputStream(file, TroupeOpenOption.READ_AHEAD)) {
+      assertThat(in.readNBytes(step)).hasSize(step);
+
+      for (long offset = step; offset <= 2L * step; offset += step) {
+        try (FileLock _ = writer.lock()) {
+          writer.write(ByteBuffer.wrap(new byte[] {7}), offset);
+        }
+        try (FileLock _ = locker.lock()) {
+          assertThat(in.readNBytes(step)[0]).isEqualTo((byte) 7);
+        }
+      }
+    }
+    Files.delete(file);
+  }
+
+  private FileSystem openWithAnotherClient() throws IOException {
+    URI other = URI.create(uri("home").toString().replace("127.0.0.1", "localhost"));
+    return FileSystems.newFileSystem(other, Map.of("config", config));
   }
 
   private static void streams(TroupeVolume volume) throws IOException {
