@@ -19,11 +19,10 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.SnapshotInode;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.backup.restore.RestoreTarget;
+import io.troupe.gateway.fs.FileLocks;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.locks.ClientLocks;
-import io.troupe.gateway.locks.FileLockBackend;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -74,7 +73,7 @@ final class MemoryRestoreTarget implements RestoreTarget, RestoreOnlyFileSystem 
   /** The index is the inode number. */
   private final List<Node> nodes = new ArrayList<>(List.of(new Node(), new Node()));
 
-  private ClientLocks locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, NO_DELAY);
+  private FileLocks locks = FileLocks.localOnly(NO_DELAY);
   private Name snapshotDirectory = SnapshotInodeNumbers.DIRECTORY_NAME;
   private long callsLeft = Long.MAX_VALUE;
   private long calls;
@@ -93,7 +92,7 @@ final class MemoryRestoreTarget implements RestoreTarget, RestoreOnlyFileSystem 
   /** Replaces a failed client by a new one. */
   synchronized void crash() {
     callsLeft = Long.MAX_VALUE;
-    locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, NO_DELAY);
+    locks = FileLocks.localOnly(NO_DELAY);
     nodes.stream()
         .filter(node -> (node.mode & ~FileType.PERMISSION_MASK) == FileType.REGULAR.bits())
         .forEach(node -> node.content = Arrays.copyOf(node.synced, node.content.length));
@@ -117,7 +116,7 @@ final class MemoryRestoreTarget implements RestoreTarget, RestoreOnlyFileSystem 
   }
 
   @Override
-  public synchronized ClientLocks locks() {
+  public synchronized FileLocks locks() {
     return locks;
   }
 

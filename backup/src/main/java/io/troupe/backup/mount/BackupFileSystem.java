@@ -21,11 +21,10 @@ import io.troupe.backup.catalog.CatalogItem;
 import io.troupe.backup.catalog.ManifestStore;
 import io.troupe.backup.repository.DamagedFileException;
 import io.troupe.backup.repository.Repository;
+import io.troupe.gateway.fs.FileLocks;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.locks.ClientLocks;
-import io.troupe.gateway.locks.FileLockBackend;
 import java.lang.foreign.MemorySegment;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -55,7 +54,7 @@ public final class BackupFileSystem implements ReadOnlyFileSystem {
   private final Repository repository;
   private final MountedBackups backups;
   private final ChunkCache chunks;
-  private final ClientLocks locks;
+  private final FileLocks locks;
   private final Map<Long, Long> openInodes = new ConcurrentHashMap<>();
   private final AtomicLong lastHandle = new AtomicLong();
 
@@ -66,7 +65,7 @@ public final class BackupFileSystem implements ReadOnlyFileSystem {
     this.repository = repository;
     this.backups = new MountedBackups(repository, clock);
     this.chunks = new ChunkCache(repository);
-    this.locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, timer);
+    this.locks = FileLocks.localOnly(timer);
     backups.refresh();
   }
 
@@ -327,7 +326,7 @@ public final class BackupFileSystem implements ReadOnlyFileSystem {
   }
 
   @Override
-  public ClientLocks locks() {
+  public FileLocks locks() {
     return locks;
   }
 

@@ -32,12 +32,12 @@ public final class GatewayActorRunner {
   private GatewayActorRunner() {}
 
   /** Processes messages, and then runs their effects. */
-  static void run(Runnable messages) {
+  public static void run(Runnable messages) {
     CURRENT.get().process(messages);
   }
 
   /** Sends a message, and runs the actor on this thread if it was idle. */
-  static <T> void tellAndRun(ActorRef<T> to, T message) {
+  public static <T> void tellAndRun(ActorRef<T> to, T message) {
     GatewayActorRunner turn = CURRENT.get();
     turn.acceptsActor = !turn.isRunning;
     try {
@@ -71,6 +71,11 @@ public final class GatewayActorRunner {
     } else {
       effect.run();
     }
+  }
+
+  /** Whether this thread has just run an actor, and is now running the effects. */
+  public static boolean isInEffect() {
+    return CURRENT.get().depth > 0;
   }
 
   private void process(Runnable messages) {

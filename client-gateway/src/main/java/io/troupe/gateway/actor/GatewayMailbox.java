@@ -1,13 +1,14 @@
 package io.troupe.gateway.actor;
 
-import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.gateway.succession.IdempotencyRecord;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/** Passes calls and replies to and from a volume's {@link VolumeGatewayActor}. Thread-safe. */
+/**
+ * The gateway actor as its components see it: it brings replies and timeouts back into the actor.
+ * Thread-safe.
+ */
 public interface GatewayMailbox extends Executor {
   /** For a component that belongs to no volume: everything runs at once on the calling thread. */
   GatewayMailbox NONE = Runnable::run;
@@ -30,18 +31,12 @@ public interface GatewayMailbox extends Executor {
   }
 
   /**
-   * Starts an operation in the actor, with the caller's idempotency record. Unless the caller is
-   * the actor, the result completes outside it.
+   * Starts a task that is no file system operation, such as the administration of snapshots or
+   * quotas, in the actor and with the caller's idempotency record. Unless the caller is the actor,
+   * the result completes outside it.
    */
   default <T> CompletionStage<T> call(Supplier<CompletionStage<T>> operation) {
     return operation.get();
-  }
-
-  /** Evaluates a query in the actor and waits for the result. */
-  default <T> T await(Supplier<T> query) {
-    CompletionStage<T> result = call(() -> CompletableFuture.completedFuture(query.get()));
-    CallerRunsThread.beforeWaiting();
-    return result.toCompletableFuture().join();
   }
 
   /** Returns a stage that completes in the actor. Only the actor may call this. */
@@ -72,15 +67,5 @@ public interface GatewayMailbox extends Executor {
    */
   default <T> Supplier<T> withCurrentMemo(Supplier<T> operation) {
     return operation;
-  }
-
-  /**
-   * Waits for a result of the actor.
-   *
-   * @throws IllegalStateException if the actor stops first. Its timers may have stopped with it, so
-   *     that the result would never come
-   */
-  default <T> T join(CompletionStage<T> result) {
-    return result.toCompletableFuture().join();
   }
 }

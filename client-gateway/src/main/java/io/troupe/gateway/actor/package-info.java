@@ -1,7 +1,7 @@
 /**
- * The gateway actor, which owns the client's state of one open volume. File system calls, replies
- * of the cluster, timers and recalls are its messages, so that state needs no locks. Nothing in the
- * actor may block. Start with {@link io.troupe.gateway.actor.GatewayMailbox}.
+ * Runs the gateway actor ({@code fs.VolumeGatewayActor}) on its callers' threads, and connects the
+ * components that the actor owns to its mailbox. Nothing in the actor may block. Start with {@link
+ * io.troupe.gateway.actor.GatewayMailbox}.
  */
 @NullMarked
 package io.troupe.gateway.actor;

@@ -10,8 +10,6 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.gateway.actor.GatewayMailbox;
-import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.backlog.MetadataChangeRouter;
@@ -70,7 +68,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class ClientVolumeComponents {
   final VolumeId volume;
   final ClusterRpcClient cluster;
-  final GatewayMailbox gateway;
+  final VolumeGatewayActor gateway;
   final MetadataRpcClient mrc;
   final Timer timer;
   final MrcSyncedClock clock;
@@ -129,11 +127,12 @@ final class ClientVolumeComponents {
       WriteMemoryBudget memory,
       DelegationClientOptions setup) {
     this.volume = volume;
+    this.gateway =
+        sharedMrc.mailbox() instanceof VolumeGatewayActor actor
+            ? actor
+            : VolumeGatewayActor.withoutActorSystem();
     MetadataRpcClient plain =
-        sharedMrc.mailbox().equals(GatewayMailbox.NONE)
-            ? sharedMrc.in(VolumeGatewayActor.withoutActorSystem())
-            : sharedMrc;
-    this.gateway = plain.mailbox();
+        sharedMrc.mailbox().equals(gateway) ? sharedMrc : sharedMrc.in(gateway);
     this.cluster = new GatewayActorRpcClient(sharedCluster, gateway);
     StripedIo unfenced = sharedIo.in(gateway);
     RetryExecutor retry = sharedRetry.in(gateway);
@@ -296,12 +295,12 @@ final class ClientVolumeComponents {
             metadataWriteBack,
             fence,
             refusals,
-            files,
             new AtomicLong());
   }
 
   MountProcessTakeover takeover() {
     return new MountProcessTakeover(
+        gateway,
         volume,
         cluster,
         mrc,

@@ -16,7 +16,6 @@ import io.troupe.gateway.backlog.RejectedMetadataChangeTracker;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.metadata.MetadataRpcClient;
-import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,7 +35,6 @@ record FsyncOperations(
     MetadataWriteBack metadataWriteBack,
     LostLockIoGuard fence,
     RejectedMetadataChangeReporter refusals,
-    OpenFileTable files,
     AtomicLong lossesFound) {
   CompletionStage<Result<Done>> syncFile(long handle, FlushDurabilityLevel level) {
     IdempotencyRecord idempotency =

@@ -16,7 +16,6 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.delegation.Delegations;
-import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.succession.Succession;
 import java.lang.foreign.MemorySegment;
 import java.time.Clock;
@@ -242,7 +241,7 @@ public interface InodeFileSystem {
   CompletionStage<Result<Done>> release(long handle);
 
   /** Returns the file locks of all programs that use this client. */
-  ClientLocks locks();
+  FileLocks locks();
 
   /**
    * Extends the file over the range, like fallocate(2); unwritten parts read as zeros. Fails with

@@ -20,11 +20,11 @@ import io.troupe.gateway.opens.OpenFileTable;
 import io.troupe.gateway.session.SessionLeaseRenewer;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -34,8 +34,7 @@ import org.slf4j.LoggerFactory;
  * Keeps programs from using a file under a lock that may belong to another client by now. Without a
  * lease, calls on a locked file wait for a renewal. After a revocation they fail with EIO until the
  * handles that had the locks are closed. That applies to all handles of the file, because they
- * share the kernel's pages and the write buffer. Confined to the gateway actor, except that any
- * thread that requests a lock calls {@link #isLost}.
+ * share the kernel's pages and the write buffer. Confined to the gateway actor.
  */
 final class LostLockIoGuard {
   private static final Logger LOG = LoggerFactory.getLogger(LostLockIoGuard.class);
@@ -47,7 +46,7 @@ final class LostLockIoGuard {
   private final LongPredicate isLocked;
 
   /** By inode, the handles whose locks were revoked. */
-  private final Map<Long, List<Long>> lost = new ConcurrentHashMap<>();
+  private final Map<Long, List<Long>> lost = new HashMap<>();
 
   LostLockIoGuard(
       VolumeId volume,

@@ -14,7 +14,6 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.MetadataWriteBack;
 import io.troupe.gateway.data.DataWriteBack;
@@ -60,6 +59,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * of expires on its own.
  */
 record MountProcessTakeover(
+    VolumeGatewayActor gateway,
     VolumeId volume,
     ClusterRpcClient cluster,
     MetadataRpcClient mrc,
@@ -101,12 +101,14 @@ record MountProcessTakeover(
 
   @Override
   public void begin() {
-    GatewayMailbox mailbox = mrc.mailbox();
-    mailbox.join(mailbox.call(() -> recover(OptionalLong.empty()))).orThrow();
-    mailbox.join(
-        mailbox.call(
-            () ->
-                inBatches(recovery.inodes(), this::resumeClosedFile).thenApply(all -> Done.DONE)));
+    gateway.join(gateway.ask(new GatewayRequest.RecoverDeadMounts())).orThrow();
+  }
+
+  CompletionStage<Result<Done>> recoverDeadMounts() {
+    return AsyncResultCombinators.then(
+        recover(OptionalLong.empty()),
+        done ->
+            inBatches(recovery.inodes(), this::resumeClosedFile).thenApply(all -> Result.ok(done)));
   }
 
   /** Reads the journals of dead processes, and sends their data before the names and sizes. */
@@ -199,28 +201,26 @@ record MountProcessTakeover(
   @Override
   public void logUnsyncedIn(UnsyncedLog log, List<Inherited> handles) {
     Set<Long> inodes = Set.copyOf(handles.stream().map(Inherited::inode).toList());
-    mrc.mailbox().run(() -> flusher.logUnsyncedIn(log, volume, inodes));
+    gateway.tell(new GatewayCommand.AttachUnsyncedLog(log, inodes));
   }
 
   @Override
   public CompletionStage<Result<Done>> flushBuffers() {
-    return mrc.mailbox()
-        .call(
-            () ->
-                AsyncResultCombinators.allOf(
-                        files.all().stream()
-                            .map(open -> flusher.flush(open, FlushDurabilityLevel.STABLE))
-                            .toList())
-                    .thenCompose(
-                        data ->
-                            partitionBroadcaster
-                                .askAll(mrc::sync)
-                                .thenApply(
-                                    metadata ->
-                                        metadata instanceof Result.Failed<?> f
-                                            ? f.<Done>as()
-                                            : data))
-                    .whenComplete((result, failure) -> logRefusals()));
+    return gateway.ask(new GatewayRequest.PrepareTakeover());
+  }
+
+  CompletionStage<Result<Done>> flushForSuccessor() {
+    return AsyncResultCombinators.allOf(
+            files.all().stream()
+                .map(open -> flusher.flush(open, FlushDurabilityLevel.STABLE))
+                .toList())
+        .thenCompose(
+            data ->
+                partitionBroadcaster
+                    .askAll(mrc::sync)
+                    .thenApply(
+                        metadata -> metadata instanceof Result.Failed<?> f ? f.<Done>as() : data))
+        .whenComplete((result, failure) -> logRefusals());
   }
 
   private void logRefusals() {
@@ -258,6 +258,11 @@ record MountProcessTakeover(
   /** {@link #takeOver} without blocking, so that a single-threaded simulator can run it. */
   CompletionStage<Result<List<Long>>> takeOverAsync(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn) {
+    return gateway.ask(new GatewayRequest.TakeOver(dead, handles, held, cachesExpireIn));
+  }
+
+  CompletionStage<Result<List<Long>>> inheritAll(
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn) {
     // No server knows of the handles and locks of files in snapshots.
     Map<Long, List<Lock>> liveLocks = new LinkedHashMap<>();
     held.forEach(
@@ -271,12 +276,9 @@ record MountProcessTakeover(
     Map<Boolean, List<Inherited>> byIsLive =
         handles.stream()
             .collect(Collectors.partitioningBy(h -> SnapshotInodeNumbers.isLive(h.inode())));
-    mrc.mailbox()
-        .run(
-            () ->
-                byIsLive
-                    .getOrDefault(false, List.of())
-                    .forEach(h -> snapshotHandles.inherit(h.handle(), h.inode())));
+    byIsLive
+        .getOrDefault(false, List.of())
+        .forEach(h -> snapshotHandles.inherit(h.handle(), h.inode()));
     return takeOverLiveFiles(
         dead, byIsLive.getOrDefault(true, List.of()), liveLocks, cachesExpireIn);
   }
@@ -284,17 +286,14 @@ record MountProcessTakeover(
   private CompletionStage<Result<List<Long>>> takeOverLiveFiles(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held, Duration cachesExpireIn) {
     long cacheExpiryNanos = timer.awakeNanos() + cachesExpireIn.toNanos();
-    return mrc.mailbox()
-        .call(
-            () ->
-                resumeSession(dead, held)
-                    .thenCompose(verified -> recover(OptionalLong.of(dead.holder())))
-                    .thenCompose(
-                        recovered ->
-                            recovered instanceof Result.Failed<Done> f
-                                ? CompletableFuture.completedFuture(f.as())
-                                : inherit(dead, handles, held, cacheExpiryNanos)
-                                    .thenApply(done -> Result.ok(lostHandles(handles)))));
+    return resumeSession(dead, held)
+        .thenCompose(verified -> recover(OptionalLong.of(dead.holder())))
+        .thenCompose(
+            recovered ->
+                recovered instanceof Result.Failed<Done> f
+                    ? CompletableFuture.completedFuture(f.as())
+                    : inherit(dead, handles, held, cacheExpiryNanos)
+                        .thenApply(done -> Result.ok(lostHandles(handles))));
   }
 
   private CompletionStage<?> inherit(

@@ -17,7 +17,6 @@ import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.locks.FileLockBackend;
@@ -131,10 +130,5 @@ record MrcLockClient(
     return mrc.ask(
         partition(inode),
         r -> new VolumeCommand.FindLock(inode, opener.openTracker().session(), requested, r));
-  }
-
-  @Override
-  public GatewayMailbox mailbox() {
-    return mrc.mailbox();
   }
 }

@@ -24,7 +24,21 @@ import org.slf4j.LoggerFactory;
 record OpenVolumeLifecycle(ClientVolumeComponents parts) {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
 
-  void onEvent(SessionEvent event) {
+  void on(GatewayCommand.Notification notification) {
+    switch (notification) {
+      case GatewayCommand.JoinSnapshots _ -> parts.quiesce.register();
+      case GatewayCommand.AttachUnsyncedLog c ->
+          parts.flush.logUnsyncedIn(c.log(), parts.volume, c.openInodes());
+      case GatewayCommand.EventReceived c -> onEvent(c.event());
+      case GatewayCommand.CloseStream c -> parts.readAhead.closeStream(c.handle(), c.stream());
+      case GatewayCommand.Tick _ -> tick();
+      case GatewayCommand.ReplaceSession c -> continueAs(c.next());
+      case GatewayCommand.Close _ -> close();
+      case GatewayCommand.AbandonUnflushed _ -> giveUp();
+    }
+  }
+
+  private void onEvent(SessionEvent event) {
     switch (event) {
       case SessionEvent.LocksWanted(FileId file) -> parts.locks.heard(file.inode());
       case SessionEvent.Recalled(PartitionId partition, DelegationRecall recall) ->
@@ -34,14 +48,14 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
     }
   }
 
-  void tick() {
+  private void tick() {
     BackgroundExceptionHandler.run("opens", parts.opener.openTracker()::tick);
     BackgroundExceptionHandler.run("locks", parts.locks::tick);
     BackgroundExceptionHandler.run("flush", () -> parts.calls.report(parts.clock.localInstant()));
     parts.fence.forgetClosed();
   }
 
-  void continueAs(ActorRef<SessionEvent> next) {
+  private void continueAs(ActorRef<SessionEvent> next) {
     parts.partitionBroadcaster.all().forEach(parts.sessionOpensAndLocks::mayHaveBeenClosed);
     parts.opener.openTracker().continueAs(next);
     parts.locks.tellAll();
@@ -70,7 +84,7 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
     }
   }
 
-  void close() {
+  private void close() {
     parts.opener.close();
     parts.speculativeFileOpener.clear();
     parts.files.all().stream()
@@ -78,14 +92,14 @@ record OpenVolumeLifecycle(ClientVolumeComponents parts) {
         .forEach(parts.calls.closedFiles()::syncInBackground);
     parts.calls.closedFiles().syncSizesInBackground();
     parts.files.handles().forEach(this::release);
-    parts.locks.end();
+    var unusedLocks = parts.locks.end();
     var unused =
         allOf(parts.files.all().stream().map(open -> open.drain(WriteDrainReason.SYNC)).toList())
             .thenCompose(sent -> parts.holder.handOver(parts.holder.behind()))
             .thenCompose(flushed -> parts.holder.end());
   }
 
-  void giveUp() {
+  private void giveUp() {
     var unused = parts.quiesce.leave();
     parts.files.logUnflushed();
     parts.metadataWriteBack.close();

@@ -1,23 +1,20 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.snapshot.SnapshotDirectorySetting;
-import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
-import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
  * Adds {@code .snapshots} to each directory of a {@link VolumeFileSystem}. It passes each read to
- * the {@link InodeReader} of the inode, and refuses all changes of snapshots. Thread-safe.
+ * the {@link InodeReader} of the inode, and refuses all changes of snapshots. Confined to the
+ * gateway actor.
  */
 final class SnapshotRouter {
   private final GatewayMailbox gateway;
@@ -39,34 +36,28 @@ final class SnapshotRouter {
     return AsyncResultCombinators.failed(Errno.EROFS, "snapshots are read-only");
   }
 
-  /** Runs a read in the gateway actor. */
-  <T> CompletionStage<Result<T>> read(
-      long inode, Function<InodeReader, CompletionStage<Result<T>>> read) {
-    InodeReader reader =
-        SnapshotInodeNumbers.isLive(inode)
-            ? live
-            : SnapshotInodeNumbers.isInSnapshot(inode) ? past : directories;
-    return gateway.call(() -> read.apply(reader));
+  InodeReader readerOf(long inode) {
+    return SnapshotInodeNumbers.isLive(inode)
+        ? live
+        : SnapshotInodeNumbers.isInSnapshot(inode) ? past : directories;
   }
 
   /** A stored entry with the name of the snapshot directory hides the snapshots. */
   CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return read(
-        parent,
-        reader ->
-            SnapshotInodeNumbers.isLive(parent) && name.length() > 0 && name.bytes()[0] == '.'
-                ? AsyncResultCombinators.recover(
-                    reader.lookup(parent, name),
-                    Errno.ENOENT,
-                    missing ->
-                        AsyncResultCombinators.then(
-                            directoryName.matches(name),
-                            matches ->
-                                matches
-                                    ? directories.getAttributes(
-                                        SnapshotInodeNumbers.snapshotsDirectoryOf(parent))
-                                    : AsyncResultCombinators.failed(Errno.ENOENT)))
-                : reader.lookup(parent, name));
+    InodeReader reader = readerOf(parent);
+    return SnapshotInodeNumbers.isLive(parent) && name.length() > 0 && name.bytes()[0] == '.'
+        ? AsyncResultCombinators.recover(
+            reader.lookup(parent, name),
+            Errno.ENOENT,
+            missing ->
+                AsyncResultCombinators.then(
+                    directoryName.matches(name),
+                    matches ->
+                        matches
+                            ? directories.getAttributes(
+                                SnapshotInodeNumbers.snapshotsDirectoryOf(parent))
+                            : AsyncResultCombinators.failed(Errno.ENOENT)))
+        : reader.lookup(parent, name);
   }
 
   /** Starts a change of an inode if the inode is live. */
@@ -108,20 +99,12 @@ final class SnapshotRouter {
     return remove(parent, name, () -> add(newParent, newName, rename));
   }
 
-  /** Starts a flush or sync, unless the file is in a snapshot. */
-  static CompletionStage<Result<Done>> syncIfLive(
-      long handle, Supplier<CompletionStage<Result<Done>>> sync) {
-    return SnapshotFileHandles.isSnapshotHandle(handle)
-        ? AsyncResultCombinators.done()
-        : sync.get();
-  }
-
   private <T> CompletionStage<Result<T>> changeEntry(
       long parent, Name name, Errno ifReserved, Supplier<CompletionStage<Result<T>>> change) {
     if (!SnapshotInodeNumbers.isLive(parent) || !directoryName.matchesCached(name)) {
       return change(parent, change);
     }
-    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
+    Supplier<CompletionStage<Result<T>>> withMemo = gateway.withCurrentMemo(change);
     return lookup(parent, name)
         .thenCompose(
             found ->
@@ -135,7 +118,7 @@ final class SnapshotRouter {
                               + " is reserved for the directory's snapshots; troupe chvol --snapshot-dir changes it");
                   case Result.Failed<Attributes> f when f.errno() != Errno.ENOENT ->
                       AsyncResultCombinators.failed(f.errno(), f.detail());
-                  default -> idempotency.during(change);
+                  default -> withMemo.get();
                 });
   }
 }

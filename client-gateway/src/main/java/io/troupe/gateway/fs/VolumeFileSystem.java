@@ -2,18 +2,15 @@ package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
-import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -29,8 +26,6 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
-import io.troupe.gateway.actor.GatewayMailbox;
-import io.troupe.gateway.actor.VolumeGatewayActor;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.cache.CachedReads;
 import io.troupe.gateway.cache.ReadOnlyReplicas;
@@ -42,27 +37,21 @@ import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.JournalStore;
-import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.metadata.MetadataRpcClient;
-import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.quiesce.SnapshotParticipant;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.UpgradeRequired;
 import io.troupe.gateway.snapshot.SnapshotDirectorySetting;
-import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.VolumeSnapshots;
-import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -77,12 +66,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   private final VolumeId volume;
   private final ClusterRpcClient cluster;
-  private final GatewayMailbox gateway;
+  private final VolumeGatewayActor gateway;
   private final ClientVolumeComponents parts;
-  private final OpenVolumeLifecycle lifecycle;
+  private final FileLocks locks;
   private volatile boolean hasChanged;
   private final SnapshotDirectorySetting snapshotDirectory;
-  private final SnapshotRouter router;
 
   /**
    * Creates a file system that replays the writes that OSDs lose.
@@ -125,13 +113,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.parts =
         new ClientVolumeComponents(
             volume, cluster, mrc, io, retry, session, clock, rules, memory, setup);
-    this.lifecycle = new OpenVolumeLifecycle(parts);
     this.volume = volume;
     this.cluster = parts.cluster;
     this.gateway = parts.gateway;
     this.snapshotDirectory = new SnapshotDirectorySetting(parts.snapshotInodes.rpc());
-    this.router =
+    this.locks = new FileLocks(parts.locks, gateway::ask);
+    var router =
         new SnapshotRouter(new LiveInodeReader(parts), parts.snapshotInodes, snapshotDirectory);
+    gateway.own(new GatewayRequestHandler(parts, router, new OpenVolumeLifecycle(parts)));
   }
 
   /** Allows a cache to {@linkplain Delegations#takeFor enable delegations}. */
@@ -171,7 +160,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public Optional<Succession> succession() {
     // The successor of a crashed process writes without a call.
     if (!isReadOnly()) {
-      gateway.run(parts.quiesce::register);
+      gateway.tell(new GatewayCommand.JoinSnapshots());
     }
     return Optional.of(parts.takeover());
   }
@@ -191,7 +180,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
-    return router.read(inode, reader -> reader.mayOpen(inode, uid, rights));
+    return gateway.ask(new GatewayRequest.MayOpen(inode, uid, rights));
   }
 
   @Override
@@ -283,26 +272,25 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** Releases all opens and locks at the MRCs. Completes when they have answered, or failed to. */
   public CompletionStage<Result<Done>> endSession() {
-    return gateway.call(lifecycle::endSession);
+    return gateway.ask(new GatewayRequest.EndSession());
   }
 
   /**
    * Reports everything under a new actor, after a node without durable sessions gave up the old.
    */
   public void continueAs(ActorRef<SessionEvent> next) {
-    gateway.run(() -> lifecycle.continueAs(next));
+    gateway.tell(new GatewayCommand.ReplaceSession(next));
   }
 
   /** Whether all opens and locks have been reported to the MRCs. */
   public boolean hasToldOpens() {
-    return gateway.await(
-        () -> parts.opener.openTracker().hasReportedAll() && parts.locks.hasTold());
+    return gateway.await(new GatewayRequest.HasReportedOpens());
   }
 
   /** Opens nothing more and releases what is open, in the background. Returns at once. */
   @Override
   public void close() {
-    gateway.run(lifecycle::close);
+    gateway.tell(new GatewayCommand.Close());
   }
 
   /**
@@ -312,91 +300,62 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Done>> syncDataBeforeExit() {
     return parts.journals.isPresent() || !hasChanged
         ? AsyncResultCombinators.done()
-        : gateway.call(parts.calls::flushToDisks);
+        : gateway.ask(new GatewayRequest.SyncData());
   }
 
   /** Like {@link #syncDataBeforeExit}, for the metadata. */
   public CompletionStage<Result<Done>> syncMetadataBeforeExit() {
     return parts.journals.isPresent() || !hasChanged
         ? AsyncResultCombinators.done()
-        : gateway.call(parts.syncs::syncMetadata);
+        : gateway.ask(new GatewayRequest.SyncMetadata());
   }
 
   /** Whether the volume is closed and has nothing left to send to the cluster. */
   public boolean isDone() {
-    return gateway.await(parts::isDone);
+    return gateway.await(new GatewayRequest.IsDone());
   }
 
   /** Stops retrying the flushes of released files, and logs the files that remain unflushed. */
   public void giveUp() {
-    gateway.run(lifecycle::giveUp);
+    gateway.tell(new GatewayCommand.AbandonUnflushed());
   }
 
-  /** Every call that changes the volume passes here, so that a snapshot can hold it back. */
-  private <T> CompletionStage<Result<T>> change(Supplier<CompletionStage<Result<T>>> call) {
+  private <T> CompletionStage<Result<T>> change(GatewayRequest<T> request) {
     hasChanged = true;
-    return gateway.call(() -> parts.quiesce.change(call));
-  }
-
-  private <T> CompletionStage<Result<T>> afterChanges(Supplier<CompletionStage<Result<T>>> call) {
-    return gateway.call(() -> parts.quiesce.afterQueued(call));
-  }
-
-  private CompletionStage<Result<Done>> flushAfterChanges(
-      Supplier<CompletionStage<Result<Done>>> flush) {
-    return afterChanges(() -> parts.cachedReads.afterReplaysAreVisible(flush.get()));
-  }
-
-  private <T> CompletionStage<Result<T>> changeInode(
-      long inode, Supplier<CompletionStage<Result<T>>> call) {
-    return change(() -> parts.refusals.onInode(inode, call));
-  }
-
-  private <T> CompletionStage<Result<T>> changeHandle(
-      long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return SnapshotFileHandles.isSnapshotHandle(handle)
-        ? SnapshotRouter.readOnly()
-        : change(() -> parts.refusals.onHandle(handle, call));
-  }
-
-  private <T> CompletionStage<Result<T>> onHandle(
-      long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return SnapshotFileHandles.isSnapshotHandle(handle)
-        ? SnapshotRouter.readOnly()
-        : gateway.call(() -> parts.refusals.onHandle(handle, call));
+    return gateway.ask(request);
   }
 
   // ---- reads of the namespace
 
   @Override
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return router.lookup(parent, name);
+    return gateway.ask(new GatewayRequest.Lookup(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> getAttributes(long inode) {
-    return router.read(inode, reader -> reader.getAttributes(inode));
+    return gateway.ask(new GatewayRequest.GetAttributes(inode));
   }
 
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    return router.read(inode, reader -> reader.readDirectory(inode, afterCookie, maxEntries));
+    return gateway.ask(new GatewayRequest.ReadDirectory(inode, afterCookie, maxEntries));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return router.read(inode, reader -> reader.readLink(inode));
+    return gateway.ask(new GatewayRequest.ReadLink(inode));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
-    return router.read(inode, reader -> reader.getXattr(inode, name));
+    return gateway.ask(new GatewayRequest.GetXattr(inode, name));
   }
 
   @Override
   public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
-    return router.read(inode, reader -> reader.listXattrs(inode));
+    return gateway.ask(new GatewayRequest.ListXattrs(inode));
   }
 
   // ---- changes of the namespace
@@ -404,80 +363,56 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> setXattr(
       long inode, Name name, byte[] value, XattrMode mode) {
-    return router.change(inode, () -> change(() -> parts.xattrs.set(inode, name, value, mode)));
+    return change(new GatewayRequest.SetXattr(inode, name, value, mode));
   }
 
   @Override
   public CompletionStage<Result<Done>> removeXattr(long inode, Name name) {
-    return router.change(inode, () -> change(() -> parts.xattrs.remove(inode, name)));
+    return change(new GatewayRequest.RemoveXattr(inode, name));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
       long parent, Name name, int mode, int rdev, Caller caller) {
-    return router.add(
-        parent, name, () -> change(() -> parts.changes.makeNode(parent, name, mode, rdev, caller)));
+    return change(new GatewayRequest.MakeNode(parent, name, mode, rdev, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
-    return router.add(
-        parent, name, () -> change(() -> parts.changes.makeDirectory(parent, name, mode, caller)));
+    return change(new GatewayRequest.MakeDirectory(parent, name, mode, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
-    return router.add(
-        parent, name, () -> change(() -> parts.changes.makeSymlink(parent, name, target, caller)));
+    return change(new GatewayRequest.MakeSymlink(parent, name, target, caller));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return router.link(
-        inode,
-        newParent,
-        newName,
-        () ->
-            change(
-                () ->
-                    parts.attributes.overlaid(
-                        () -> parts.changes.link(inode, newParent, newName))));
+    return change(new GatewayRequest.Link(inode, newParent, newName));
   }
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
-    // The MRC deletes a closed file faster.
-    return router.remove(
-        parent,
-        name,
-        () ->
-            change(
-                () -> parts.changes.unlink(parent, name, () -> parts.opener.flushCloses(parent))));
+    return change(new GatewayRequest.Unlink(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return router.remove(
-        parent, name, () -> change(() -> parts.changes.removeDirectory(parent, name)));
+    return change(new GatewayRequest.RemoveDirectory(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    return router.rename(
-        parent,
-        name,
-        newParent,
-        newName,
-        () -> change(() -> parts.names.rename(parent, name, newParent, newName, mode)));
+    return change(new GatewayRequest.Rename(parent, name, newParent, newName, mode));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return router.change(
-        inode, () -> change(() -> parts.attributes.set(inode, change, gateway.memo())));
+    return change(new GatewayRequest.SetAttributes(inode, change));
   }
 
   // ---- replica counts
@@ -487,19 +422,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * that is recorded.
    */
   public CompletionStage<Result<Done>> prepareReplicas(int copies) {
-    return gateway.call(
-        () -> {
-          Optional<RegisteredVolume> known = cluster.view().volume(volume);
-          if (copies == 1 || known.isEmpty()) {
-            return done();
-          }
-          if (needsUpgrade(copies)) {
-            return UpgradeRequired.refusal();
-          }
-          int width = known.get().policy().striping().width();
-          return cluster.askDirectory(
-              r -> new DirServiceCommand.MakeSets(volume, copies, width, r));
-        });
+    Optional<RegisteredVolume> known = cluster.view().volume(volume);
+    if (copies == 1 || known.isEmpty()) {
+      return done();
+    }
+    if (needsUpgrade(copies)) {
+      return UpgradeRequired.refusal();
+    }
+    int width = known.get().policy().striping().width();
+    return gateway.ask(new GatewayRequest.PrepareReplicas(copies, width));
   }
 
   /**
@@ -508,13 +439,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * start only on a call.
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
-    return router.change(
-        inode,
-        () ->
-            gateway.call(
-                () ->
-                    parts.mrc.ask(
-                        new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r))));
+    return gateway.ask(new GatewayRequest.SetReplicas(inode, copies));
   }
 
   /**
@@ -548,114 +473,53 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<OpenedFile>> create(
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
-    return router.add(
-        parent,
-        name,
-        () ->
-            change(
-                () ->
-                    opened(
-                        parts.opener.create(
-                            parent, name, mode, caller, exclusive, truncate, gateway.memo()))));
+    return change(new GatewayRequest.Create(parent, name, mode, caller, exclusive, truncate));
   }
 
   @Override
   public CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate) {
-    if (!truncate) {
-      return router.read(inode, reader -> reader.open(inode));
-    }
-    return router.change(
-        inode,
-        () ->
-            changeInode(
-                inode,
-                () -> opened(parts.fence.guardInode(inode, () -> parts.opener.open(inode, true)))));
-  }
-
-  private static CompletionStage<Result<OpenedFile>> opened(
-      CompletionStage<Result<FileOpener.Opened>> s) {
-    return map(s, o -> new OpenedFile(o.handle(), o.attributes()));
+    return truncate
+        ? change(new GatewayRequest.OpenTruncated(inode))
+        : gateway.ask(new GatewayRequest.Open(inode));
   }
 
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
-    return afterChanges(
-        () -> {
-          parts.readAhead.release(handle);
-          return SnapshotFileHandles.isSnapshotHandle(handle)
-              ? parts.snapshotHandles.release(handle)
-              : lifecycle.release(handle);
-        });
+    return gateway.ask(new GatewayRequest.Release(handle));
   }
 
   @Override
-  public ClientLocks locks() {
-    return parts.locks;
+  public FileLocks locks() {
+    return locks;
   }
 
   /** Handles a notification from the cluster. */
   public void heard(SessionEvent event) {
-    gateway.run(() -> lifecycle.onEvent(event));
+    gateway.tell(new GatewayCommand.EventReceived(event));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
-    return router.change(
-        inode,
-        () ->
-            changeInode(
-                inode,
-                () ->
-                    parts.fence.guardInode(
-                        inode, () -> parts.opener.truncate(inode, sizeBytes, idempotency))));
+    return change(new GatewayRequest.Truncate(inode, sizeBytes));
   }
 
   // ---- file data
 
-  private <T> CompletionStage<Result<T>> onRevalidated(
-      long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return onHandle(handle, () -> parts.coherence.afterRevalidation(handle, call));
-  }
-
-  private <T> CompletionStage<Result<T>> onWrite(
-      long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return changeHandle(handle, () -> parts.coherence.coherentWrite(handle, call));
-  }
-
-  private <T> CompletionStage<Result<T>> onExtend(
-      long handle, Supplier<CompletionStage<Result<T>>> call) {
-    return changeHandle(
-        handle,
-        () ->
-            parts.coherence.thenReportSize(
-                handle, parts.coherence.afterRevalidation(handle, call)));
-  }
-
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
-    if (SnapshotFileHandles.isSnapshotHandle(handle)) {
-      return gateway.call(() -> parts.snapshotHandles.read(handle, offset, destination));
-    }
-    Supplier<CompletionStage<Result<Integer>>> fromOsds =
-        () -> parts.readAhead.read(handle, offset, destination);
-    return onRevalidated(handle, () -> parts.prefetch.read(handle, offset, destination, fromOsds));
+    return gateway.ask(new GatewayRequest.Read(handle, offset, destination));
   }
 
   @Override
   public CompletionStage<Result<Integer>> readStream(
       long handle, Object stream, long offset, MemorySegment destination) {
-    Supplier<CompletionStage<Result<Integer>>> read =
-        () -> parts.readAhead.readStream(handle, stream, offset, destination);
-    return SnapshotFileHandles.isSnapshotHandle(handle)
-        ? gateway.call(read)
-        : onRevalidated(handle, read);
+    return gateway.ask(new GatewayRequest.ReadStream(handle, stream, offset, destination));
   }
 
   @Override
   public void closeStream(long handle, Object stream) {
-    gateway.deliver(() -> parts.readAhead.closeStream(handle, stream));
+    gateway.tell(new GatewayCommand.CloseStream(handle, stream));
   }
 
   @Override
@@ -666,103 +530,72 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, true));
+    return change(new GatewayRequest.Write(handle, offset, source, clearPrivileges, true));
   }
 
   @Override
   public CompletionStage<Result<Integer>> writeThrough(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return onWrite(handle, () -> parts.calls.write(handle, offset, source, clearPrivileges, false));
+    return change(new GatewayRequest.Write(handle, offset, source, clearPrivileges, false));
   }
 
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
-    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
-    return onExtend(handle, () -> parts.calls.append(handle, source, clearPrivileges, idempotency));
+    return change(new GatewayRequest.Append(handle, source, clearPrivileges));
   }
 
   @Override
   public CompletionStage<Result<Done>> allocate(
       long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
-    return onExtend(
-        handle, () -> parts.calls.allocate(handle, offset, length, keepsSize, clearPrivileges));
+    return change(new GatewayRequest.Allocate(handle, offset, length, keepsSize, clearPrivileges));
   }
 
   @Override
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
-    return changeHandle(
-        handle,
-        () ->
-            parts.coherence.thenReportSize(
-                handle,
-                parts.fence.guardHandle(
-                    handle, () -> parts.calls.punch(handle, offset, length, clearPrivileges))));
+    return change(new GatewayRequest.Punch(handle, offset, length, clearPrivileges));
   }
 
   @Override
   public CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
-    if (SnapshotFileHandles.isSnapshotHandle(from) || SnapshotFileHandles.isSnapshotHandle(to)) {
-      return failed(Errno.EOPNOTSUPP);
-    }
-    // An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
-    return change(
-        () ->
-            !parts.quiesce.areAllStoresInformed()
-                    || parts.fence.applies(from)
-                    || parts.fence.applies(to)
-                ? failed(Errno.EOPNOTSUPP)
-                : parts.copies.copy(from, fromOffset, to, toOffset, length));
+    return change(new GatewayRequest.Copy(from, fromOffset, to, toOffset, length));
   }
 
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
-    if (SnapshotFileHandles.isSnapshotHandle(handle)) {
-      return gateway.call(() -> parts.snapshotHandles.seek(handle, offset, hole));
-    }
-    return onRevalidated(handle, () -> parts.calls.seek(handle, offset, hole));
+    return gateway.ask(new GatewayRequest.Seek(handle, offset, hole));
   }
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
-    return router.read(file.inode(), reader -> reader.allocatedBytes(file));
+    return gateway.ask(new GatewayRequest.GetAllocatedBytes(file));
   }
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return SnapshotRouter.syncIfLive(
-        handle,
-        () ->
-            flushAfterChanges(
-                () -> parts.calls.flush(handle).thenApply(r -> parts.refusals.closed(handle, r))));
+    return gateway.ask(new GatewayRequest.Flush(handle));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return SnapshotRouter.syncIfLive(
-        handle,
-        () -> flushAfterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.FSYNC)));
+    return gateway.ask(new GatewayRequest.SyncFile(handle, FlushDurabilityLevel.FSYNC));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return SnapshotRouter.syncIfLive(
-        handle,
-        () -> flushAfterChanges(() -> parts.syncs.syncFile(handle, FlushDurabilityLevel.DATASYNC)));
+    return gateway.ask(new GatewayRequest.SyncFile(handle, FlushDurabilityLevel.DATASYNC));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
-    return SnapshotInodeNumbers.isLive(inode)
-        ? afterChanges(() -> parts.syncs.syncDirectory(inode))
-        : done();
+    return gateway.ask(new GatewayRequest.SyncDirectory(inode));
   }
 
   @Override
   public CompletionStage<Result<Done>> sync() {
-    return flushAfterChanges(parts.syncs::syncVolume);
+    return gateway.ask(new GatewayRequest.SyncVolume());
   }
 
   @Override
@@ -772,7 +605,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Boolean> hasUnflushedChanges() {
-    return gateway.call(() -> CompletableFuture.completedFuture(parts.hasUnflushedChanges()));
+    return gateway.ask(new GatewayRequest.HasUnflushedChanges()).thenApply(Result::orThrow);
   }
 
   /**
@@ -781,7 +614,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * the opens to a restarted MRC.
    */
   public void report() {
-    gateway.run(lifecycle::tick);
+    gateway.tell(new GatewayCommand.Tick());
   }
 
   // ---- about the volume
@@ -793,21 +626,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
-    return gateway.call(
-        () ->
-            parts.volumeUsageCollector.statistics(
-                () -> parts.attributes.get(SnapshotInodeNumbers.inVolume(inode))));
+    return gateway.ask(new GatewayRequest.GetStatistics(inode));
   }
 
   @Override
   public CompletionStage<Result<String>> describe(long inode) {
-    return router.read(inode, reader -> reader.describe(inode));
+    return gateway.ask(new GatewayRequest.Describe(inode));
   }
 
   @Override
   public CompletionStage<Result<CheckedContent>> check(long inode) {
     return SnapshotInodeNumbers.isLive(inode)
-        ? gateway.call(() -> parts.fileScrubClient.check(inode))
+        ? gateway.ask(new GatewayRequest.Scrub(inode))
         : failed(Errno.EOPNOTSUPP, "files in snapshots cannot be verified one by one");
   }
 }

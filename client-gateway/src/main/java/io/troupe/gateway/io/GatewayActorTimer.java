@@ -4,7 +4,7 @@ import io.troupe.gateway.actor.GatewayMailbox;
 import java.time.Duration;
 
 /** Delivers timeouts to a gateway actor. */
-record GatewayActorTimer(Timer delegate, GatewayMailbox mailbox) implements Timer {
+public record GatewayActorTimer(Timer delegate, GatewayMailbox mailbox) implements Timer {
   @Override
   public long nanos() {
     return delegate.nanos();

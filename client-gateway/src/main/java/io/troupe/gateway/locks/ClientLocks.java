@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
@@ -33,8 +32,7 @@ import java.util.stream.Stream;
 /**
  * Manages the file locks of one client's programs. The client grants a file's locks locally while
  * no other client locks that file; otherwise the MRC grants them ({@link MultiClientLockState}).
- * Thread-safe, because FUSE and NIO threads lock, unlock and cancel without entering the gateway
- * actor. Only the actor sends requests to the MRC.
+ * Confined to the gateway actor, except for {@link #isUsed}, {@link #markUsed} and {@link #onLost}.
  */
 public final class ClientLocks {
   /** A program that has just closed a locked file may still be releasing its lock. */
@@ -58,9 +56,8 @@ public final class ClientLocks {
   /** Each new MRC has its own grace period for lock reports, so the timeout restarts with it. */
   private long mrcRestartNanos;
 
-  private final AtomicLong numbers = new AtomicLong();
+  private long lastNumber;
 
-  // Guarded by this.
   private final FileLockTable<PendingLockRequest> localLocks =
       new FileLockTable<>(this::granted, true);
   private final Map<Long, MultiClientLockState<PendingLockRequest>> shared = new HashMap<>();
@@ -71,7 +68,7 @@ public final class ClientLocks {
    */
   private final Map<Long, PendingLockRequest> claiming = new HashMap<>();
 
-  /** Callbacks to run after the monitor is released. */
+  /** Callbacks to run after the current {@link #update}. */
   private List<Runnable> callbacks = new ArrayList<>();
 
   private int ticks;
@@ -81,7 +78,6 @@ public final class ClientLocks {
 
   private volatile LongConsumer onLost = inode -> {};
 
-  /** Lets closes skip the monitor until the first lock is requested. */
   private volatile boolean used;
 
   public ClientLocks(FileLockBackend port, Timer timer) {
@@ -94,14 +90,22 @@ public final class ClientLocks {
     callbacks.add(() -> w.result().complete(Result.ok(w.mayHaveChanged())));
   }
 
-  /** Runs an action under the monitor, and the resulting callbacks outside it. */
-  private void underMonitor(Runnable action) {
-    List<Runnable> now;
-    synchronized (this) {
-      action.run();
-      now = callbacks;
-      callbacks = new ArrayList<>();
-    }
+  /** False until the first lock is requested or inherited. */
+  public boolean isUsed() {
+    return used;
+  }
+
+  public void markUsed() {
+    used = true;
+  }
+
+  /**
+   * Changes the tables, and only then runs the resulting callbacks, which may change them again.
+   */
+  private void update(Runnable action) {
+    action.run();
+    List<Runnable> now = callbacks;
+    callbacks = new ArrayList<>();
     now.forEach(Runnable::run);
   }
 
@@ -109,7 +113,7 @@ public final class ClientLocks {
    * Acquires a lock on an open file.
    *
    * @param waits whether to wait indefinitely; otherwise a conflict returns EAGAIN
-   * @param request identifies the request for {@link #giveUp}
+   * @param request identifies the request for {@link #cancel}
    * @return whether the file may have changed since this client last saw it
    */
   public CompletionStage<Result<Boolean>> lock(long inode, Lock lock, boolean waits, long request) {
@@ -117,39 +121,28 @@ public final class ClientLocks {
     PendingLockRequest w =
         new PendingLockRequest(
             inode, lock, waits, request, false, timer.awakeNanos(), new CompletableFuture<>());
-    boolean isShared;
-    synchronized (this) {
-      isShared = shared.containsKey(inode);
-      if (!isShared) {
-        claiming.put(request, w);
-      }
-    }
-    if (isShared) {
+    if (isShared(inode)) {
       requestShared(w);
     } else {
-      port.mailbox().run(() -> claim(w));
+      claiming.put(request, w);
+      claim(w);
     }
-    return port.mailbox().pipeOut(w.result());
+    return w.result();
   }
 
   /** Whether others lock the file, too. */
   public boolean isShared(long inode) {
-    if (!used) {
-      return false;
-    }
-    synchronized (this) {
-      return shared.containsKey(inode);
-    }
+    return shared.containsKey(inode);
   }
 
   private void claim(PendingLockRequest w) {
-    long number = numbers.incrementAndGet();
+    long number = ++lastNumber;
     var unused =
         port.claim(w.inode(), number).thenAccept(claimed -> onClaimReply(w, number, claimed));
   }
 
   private void onClaimReply(PendingLockRequest w, long number, Result<Boolean> claimed) {
-    underMonitor(
+    update(
         () -> {
           if (number <= revokedUpTo && claimed instanceof Result.Ok<Boolean>) {
             PendingLockRequest retried = w.afterClaim(true);
@@ -219,7 +212,7 @@ public final class ClientLocks {
 
   /** Fails a non-blocking request whose short grace period has ended. */
   private void expireNonBlocking(PendingLockRequest w) {
-    underMonitor(
+    update(
         () -> {
           MultiClientLockState<PendingLockRequest> file =
               shared.get(w.inode()); // the file may have become shared
@@ -233,7 +226,7 @@ public final class ClientLocks {
   // ---- the session
 
   /** Restores the locks of the previous process; the caller reports the claim. */
-  public synchronized void inherit(long inode, List<Lock> locks) {
+  public void inherit(long inode, List<Lock> locks) {
     used = true;
     localLocks.replace(inode, 0, locks);
   }
@@ -243,14 +236,12 @@ public final class ClientLocks {
     if (!used) {
       return false;
     }
-    synchronized (this) {
-      MultiClientLockState<PendingLockRequest> file = shared.get(inode);
-      return file == null ? localLocks.inodes().contains(inode) : file.holdsAny();
-    }
+    MultiClientLockState<PendingLockRequest> file = shared.get(inode);
+    return file == null ? localLocks.inodes().contains(inode) : file.holdsAny();
   }
 
   /** Returns the files that have local locks, or whose locks the MRC grants. */
-  public synchronized List<Long> files(LongPredicate filter) {
+  public List<Long> files(LongPredicate filter) {
     return Stream.concat(localLocks.inodes().stream(), shared.keySet().stream())
         .filter(filter::test)
         .toList();
@@ -263,9 +254,9 @@ public final class ClientLocks {
 
   /** Handles the MRC's revocation of all of this client's locks on the file. */
   public void revoked(long inode) {
-    underMonitor(
+    update(
         () -> {
-          revokedUpTo = numbers.get();
+          revokedUpTo = lastNumber;
           MultiClientLockState<PendingLockRequest> file =
               shared.getOrDefault(inode, new MultiClientLockState<>(localLocks.removeFile(inode)));
           List<Lock> held = file.revoke();
@@ -293,7 +284,7 @@ public final class ClientLocks {
    * proceed.
    */
   public void heard(long inode) {
-    underMonitor(() -> shareIfOpen(inode));
+    update(() -> shareIfOpen(inode));
     pump(inode);
   }
 
@@ -306,12 +297,12 @@ public final class ClientLocks {
   }
 
   private void requestShared(PendingLockRequest w) {
-    underMonitor(() -> enqueueShared(w));
+    update(() -> enqueueShared(w));
     pump(w.inode());
   }
 
   private void retryShared(PendingLockRequest w) {
-    underMonitor(
+    update(
         () -> {
           if (claiming.remove(w.request(), w)) {
             enqueueShared(w);
@@ -336,18 +327,9 @@ public final class ClientLocks {
    * writes first if the update may let other clients acquire a released or downgraded lock.
    */
   private void pump(long inode) {
-    if (isShared(inode)) {
-      port.mailbox().run(() -> sendNextUpdate(inode));
-    }
-  }
-
-  private void sendNextUpdate(long inode) {
-    Optional<MultiClientLockState.Update> next;
-    MultiClientLockState<PendingLockRequest> file;
-    synchronized (this) {
-      file = shared.get(inode);
-      next = file == null ? Optional.empty() : file.nextUpdate();
-    }
+    MultiClientLockState<PendingLockRequest> file = shared.get(inode);
+    Optional<MultiClientLockState.Update> next =
+        file == null ? Optional.empty() : file.nextUpdate();
     if (file == null || next.isEmpty()) {
       return;
     }
@@ -370,18 +352,14 @@ public final class ClientLocks {
       long inode,
       MultiClientLockState<PendingLockRequest> file,
       MultiClientLockState.Update update) {
-    long number;
-    synchronized (this) {
-      if (shared.get(inode) != file || !file.isCurrent(update)) {
-        return failed(
-            Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded");
-      }
-      // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
-      port.share(inode);
-      file.markSent(update);
-      number = numbers.incrementAndGet();
+    if (shared.get(inode) != file || !file.isCurrent(update)) {
+      return failed(
+          Errno.EBADF, "inode " + inode + " was closed, or its lock update was superseded");
     }
-    return port.update(inode, number, update.held(), update.requests());
+    // Keep the claim until now, so that a restarted MRC reserves the file until the first update.
+    port.share(inode);
+    file.markSent(update);
+    return port.update(inode, ++lastNumber, update.held(), update.requests());
   }
 
   private void onUpdateReply(
@@ -393,7 +371,7 @@ public final class ClientLocks {
         answer instanceof Result.Ok<FileLockReply>(FileLockReply t) && t.isSettled();
     boolean[] continues = {true};
     int[] pause = {0, 0};
-    underMonitor(
+    update(
         () -> {
           if (!file.isCurrent(update)) {
             return;
@@ -419,9 +397,7 @@ public final class ClientLocks {
       timer.after(
           BACKOFF.delayAfter(pause[1]),
           () -> {
-            synchronized (this) {
-              file.resume(pause[0]);
-            }
+            file.resume(pause[0]);
             pump(inode);
           });
     }
@@ -452,13 +428,9 @@ public final class ClientLocks {
 
   /** Reports all shared locks again, after an MRC restart or a change of session. */
   public void tellAll() {
-    List<Long> all;
-    synchronized (this) {
-      mrcRestartNanos = timer.awakeNanos();
-      shared.values().forEach(MultiClientLockState::markUnreported);
-      all = List.copyOf(shared.keySet());
-    }
-    all.forEach(this::pump);
+    mrcRestartNanos = timer.awakeNanos();
+    shared.values().forEach(MultiClientLockState::markUnreported);
+    List.copyOf(shared.keySet()).forEach(this::pump);
   }
 
   /** Whether the MRCs have acknowledged all lock reports. */
@@ -466,7 +438,7 @@ public final class ClientLocks {
     return hasTold(inode -> true);
   }
 
-  public synchronized boolean hasTold(LongPredicate filter) {
+  public boolean hasTold(LongPredicate filter) {
     return shared.entrySet().stream()
         .noneMatch(e -> filter.test(e.getKey()) && e.getValue().isUnreported());
   }
@@ -474,7 +446,7 @@ public final class ClientLocks {
   /** Repeats the lock reports in case a message was lost. To be called about once a second. */
   public void tick() {
     List<Long> all = new ArrayList<>();
-    underMonitor(
+    update(
         () -> {
           boolean reportsAll = ++ticks % TICKS_PER_REPORT == 0;
           shared.entrySet().removeIf(e -> !port.isOpen(e.getKey()) && closeShared(e.getValue()));
@@ -541,11 +513,8 @@ public final class ClientLocks {
 
   private CompletionStage<Result<Done>> release(
       long inode, Runnable unlockLocal, SharedUnlock unlockShared) {
-    if (!used) {
-      return done();
-    }
     CompletableFuture<Result<Boolean>> done = new CompletableFuture<>();
-    underMonitor(
+    update(
         () -> {
           MultiClientLockState<PendingLockRequest> file = shared.get(inode);
           PendingLockRequest waiter =
@@ -558,21 +527,16 @@ public final class ClientLocks {
           }
         });
     pump(inode);
-    return port.mailbox().pipeOut(map(done, x -> Done.DONE));
+    return map(done, x -> Done.DONE);
   }
 
   /** The placeholder for an unlock request. */
   private static final Lock NO_LOCK = new Lock(new LockOwner(0, 0, false), 0, false, 0, 0, 0);
 
-  /**
-   * Cancels a waiting request whose program got a signal.
-   *
-   * @return false if no such request is waiting
-   */
-  public boolean giveUp(long request) {
-    boolean[] found = {false};
+  /** Cancels a waiting request whose program got a signal. */
+  public CompletionStage<Result<Done>> cancel(long request) {
     List<Long> changed = new ArrayList<>();
-    underMonitor(
+    update(
         () -> {
           List<PendingLockRequest> gone =
               new ArrayList<>(localLocks.removeWaiters(w -> w.request() == request));
@@ -584,23 +548,18 @@ public final class ClientLocks {
                 }
               });
           gone.forEach(w -> refused(w, Errno.EINTR));
-          found[0] = !gone.isEmpty();
         });
     changed.forEach(this::pump);
-    return found[0];
+    return done();
   }
 
   /** Returns a lock that conflicts with the wanted one, if there is any. */
   public CompletionStage<Result<Optional<Lock>>> conflict(long inode, Lock requested) {
-    return port.mailbox().call(() -> findConflict(inode, requested));
-  }
-
-  private CompletionStage<Result<Optional<Lock>>> findConflict(long inode, Lock requested) {
     if (isShared(inode)) {
       heard(inode); // a restarted MRC may not know this client
       return find(inode, requested);
     }
-    return port.claim(inode, numbers.incrementAndGet())
+    return port.claim(inode, ++lastNumber)
         .thenCompose(
             claimed -> {
               if (claimed instanceof Result.Failed<Boolean> f) {
@@ -610,10 +569,8 @@ public final class ClientLocks {
                 heard(inode);
                 return find(inode, requested);
               }
-              synchronized (this) {
-                if (!shared.containsKey(inode)) {
-                  return ok(localLocks.conflict(inode, requested));
-                }
+              if (!shared.containsKey(inode)) {
+                return ok(localLocks.conflict(inode, requested));
               }
               return find(inode, requested);
             });
@@ -624,8 +581,8 @@ public final class ClientLocks {
   }
 
   /** Drops all locks and fails all waiting requests. */
-  public void end() {
-    underMonitor(
+  public CompletionStage<Result<Done>> end() {
+    update(
         () -> {
           localLocks.removeWaiters(w -> true).forEach(w -> refused(w, Errno.EINTR));
           localLocks.clear();
@@ -633,5 +590,6 @@ public final class ClientLocks {
           claiming.clear();
           shared.values().removeIf(this::closeShared);
         });
+    return done();
   }
 }

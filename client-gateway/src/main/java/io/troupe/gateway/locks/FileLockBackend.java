@@ -10,7 +10,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.FileLockReply;
 import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
-import io.troupe.gateway.actor.GatewayMailbox;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -62,12 +61,7 @@ public interface FileLockBackend {
    */
   CompletionStage<Result<Boolean>> claim(long inode, long number);
 
-  /** Returns the actor that must make all calls except {@link #isOpen} and {@link #isLost}. */
-  default GatewayMailbox mailbox() {
-    return GatewayMailbox.NONE;
-  }
-
-  /** Programs have lost these locks. Called under the monitor of the locks. */
+  /** Programs have lost these locks. Must not call the lock manager. */
   default void onLocksLost(long inode, List<Lock> locks) {}
 
   /** Whether a program that has lost locks on the file still has it open. */

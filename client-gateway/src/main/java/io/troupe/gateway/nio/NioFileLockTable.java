@@ -148,12 +148,12 @@ final class NioFileLockTable {
             .lock(lock.channel.inode(), lock.toClusterLock(), waits, lock.request)
             .toCompletableFuture();
     if (!lock.channel.isOpen()) { // a concurrent close may have missed this request
-      boolean unused = fs.locks().giveUp(lock.request);
+      fs.locks().giveUp(lock.request);
     }
     try {
       return answer.get();
     } catch (InterruptedException e) {
-      boolean unused = fs.locks().giveUp(lock.request);
+      fs.locks().giveUp(lock.request);
       Thread.currentThread().interrupt();
       throw new FileLockInterruptionException();
     } catch (ExecutionException e) {
@@ -233,8 +233,10 @@ final class NioFileLockTable {
     for (ChannelLock lock : all) {
       if (!lock.isClaimed.getAndSet(true)) {
         remove(lock); // its task is still queued, and may never run
-      } else if (!fs.locks().giveUp(lock.request) && lock.isAnswered) {
+      } else if (lock.isAnswered) {
         release(lock);
+      } else {
+        fs.locks().giveUp(lock.request);
       }
     }
   }

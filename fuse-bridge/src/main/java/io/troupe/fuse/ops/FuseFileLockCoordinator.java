@@ -6,7 +6,7 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.fuse.transport.DeferredFuseReply;
 import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.fuse.transport.PageCacheInvalidator;
-import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.fs.FileLocks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 final class FuseFileLockCoordinator {
   private static final int INTERRUPT_SLOTS = 1 << 8;
 
-  private final ClientLocks locks;
+  private final FileLocks locks;
   private final HandoverStateRecorder handoverRecorder;
   private final PageCacheInvalidator pageCacheInvalidator;
 
@@ -28,7 +28,7 @@ final class FuseFileLockCoordinator {
   private final long[] interrupted = new long[INTERRUPT_SLOTS];
 
   FuseFileLockCoordinator(
-      ClientLocks locks,
+      FileLocks locks,
       HandoverStateRecorder handoverRecorder,
       PageCacheInvalidator pageCacheInvalidator) {
     this.handoverRecorder = handoverRecorder;
@@ -55,7 +55,7 @@ final class FuseFileLockCoordinator {
             .thenCompose(answer -> invalidateIfNewlyAcquired(inode, answer))
             .toCompletableFuture();
     if (wasInterrupted(deferredFuseReply.unique())) {
-      boolean unused = locks.giveUp(deferredFuseReply.unique());
+      locks.giveUp(deferredFuseReply.unique());
     }
     if (locked.isDone()) {
       r.replyWhenDone(locked, FuseReplyWriter.DONE);
@@ -92,7 +92,7 @@ final class FuseFileLockCoordinator {
     synchronized (this) {
       interrupted[slot(unique)] = unique;
     }
-    boolean unused = locks.giveUp(unique);
+    locks.giveUp(unique);
   }
 
   private synchronized boolean wasInterrupted(long unique) {

@@ -13,12 +13,11 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.fs.FileLocks;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.locks.ClientLocks;
-import io.troupe.gateway.locks.FileLockBackend;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,7 +63,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   private final AtomicLong nextHandle = new AtomicLong(1);
 
   /** Locks are local, because there is no other client. */
-  private final ClientLocks locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, TIMER);
+  private final FileLocks locks = FileLocks.localOnly(TIMER);
 
   private MemoryFileSystem(@Nullable Executor executor) {
     this.executor = executor;
@@ -218,7 +217,7 @@ public final class MemoryFileSystem implements InodeFileSystem {
   }
 
   @Override
-  public ClientLocks locks() {
+  public FileLocks locks() {
     return locks;
   }
 

@@ -1,4 +1,4 @@
-package io.troupe.gateway.actor;
+package io.troupe.gateway.fs;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -31,6 +33,10 @@ final class VolumeGatewayActorTest {
   @AfterAll
   static void stop() {
     KIT.shutdownTestKit();
+  }
+
+  private <T> T await(Supplier<T> query) {
+    return gateway.join(gateway.call(() -> completedFuture(query.get())));
   }
 
   private CompletionStage<Integer> increment() {
@@ -73,7 +79,7 @@ final class VolumeGatewayActorTest {
 
   @Test
   void neverRunsOnAnApplicationsThread() {
-    assertThat(gateway.await(Thread::currentThread)).isNotEqualTo(Thread.currentThread());
+    assertThat(await(Thread::currentThread)).isNotEqualTo(Thread.currentThread());
   }
 
   @Test
@@ -106,9 +112,7 @@ final class VolumeGatewayActorTest {
   void aCallersContinuationMayWaitForAnotherCall() {
     CompletableFuture<Integer> reply = new CompletableFuture<>();
     CompletionStage<Integer> second =
-        gateway
-            .call(() -> gateway.pipeIn(reply))
-            .thenApply(first -> gateway.await(() -> first + 1));
+        gateway.call(() -> gateway.pipeIn(reply)).thenApply(first -> await(() -> first + 1));
 
     reply.complete(1);
 
@@ -118,10 +122,10 @@ final class VolumeGatewayActorTest {
   @Test
   void aCallCarriesItsOwnIdempotencyRecord() {
     OptionalInt within =
-        IdempotencyRecord.NONE.by(7).during(() -> gateway.await(() -> gateway.memo().uid()));
+        IdempotencyRecord.NONE.by(7).during(() -> await(() -> gateway.memo().uid()));
 
     assertThat(within).hasValue(7);
-    assertThat(gateway.await(() -> gateway.memo().uid())).isEmpty();
+    assertThat(await(() -> gateway.memo().uid())).isEmpty();
   }
 
   /** A closed client fails each queued request at once, and that failure starts the next. */

@@ -1,16 +1,18 @@
-package io.troupe.gateway.actor;
+package io.troupe.gateway.fs;
 
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.errors.Result;
+import io.troupe.gateway.actor.GatewayActorRunner;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.succession.IdempotencyRecord;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -25,9 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor of one open volume. Troupe's own threads run it themselves when it is idle, so that an
- * uncontended call needs no thread switch. An application's thread never does, because its
- * interrupt would hit the calls of others.
+ * The actor of one open volume. It owns the client's open files, delegations, write-back queues and
+ * locks ({@link ClientVolumeComponents}). Its protocol is {@link GatewayCommand}, with a {@link
+ * GatewayRequest} for each file system operation.
+ *
+ * <p>Troupe's own threads run it themselves when it is idle, so that an uncontended call needs no
+ * thread switch. An application's thread never does, because its interrupt would hit the calls of
+ * others.
  *
  * <p>After the actor has stopped, the senders process the messages, still one at a time, so that a
  * late call fails instead of hanging. The callers' limits on requests in flight bound the mailbox.
@@ -36,48 +42,20 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeGatewayActor.class);
   private static final String DISPATCHER = "troupe.dispatchers.gateway";
 
-  private sealed interface Command extends NoSerializationVerificationNeeded {}
-
-  /** A call of the FUSE bridge, the Java client or NIO. */
-  private static final class Call<T> implements Command {
-    final Supplier<CompletionStage<T>> operation;
-    final IdempotencyRecord memo = IdempotencyRecord.ofCall();
-    final CompletableFuture<T> result = new CompletableFuture<>();
-
-    /** The calling thread, until it has returned the result. */
-    @Nullable Thread sender = Thread.currentThread();
-
-    Call(Supplier<CompletionStage<T>> operation) {
-      this.operation = operation;
-    }
-
-    void start() {
-      CompletableFuture<T> started = startOrFail(operation);
-      if (hasSucceeded(started) && Thread.currentThread().equals(sender)) {
-        result.complete(started.resultNow()); // no continuation can be attached yet
-      } else {
-        forward(started, result, VolumeGatewayActor::answer);
-      }
-    }
-  }
-
-  /** A reply, a timeout or a notification. */
-  private record Event(Runnable action) implements Command {}
-
-  private record Stop() implements Command {}
-
   /** Pekko discards the mailbox of a stopped actor, so the messages are also recorded here. */
-  private final Queue<Command> unprocessed = new ConcurrentLinkedQueue<>();
+  private final Queue<GatewayCommand> unprocessed = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean isDraining = new AtomicBoolean();
   private volatile boolean isStopped;
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
-  private volatile @Nullable ActorRef<Command> self;
+  private volatile @Nullable ActorRef<GatewayCommand> self;
 
   /** Not volatile: a thread only checks whether it has set the field itself. */
   private @Nullable Thread processingThread;
 
   private IdempotencyRecord memo = IdempotencyRecord.NONE;
+
+  private volatile @Nullable GatewayRequestHandler handler;
 
   private VolumeGatewayActor() {}
 
@@ -92,21 +70,32 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   }
 
   /** Returns a mailbox that its senders process, for a simulator or a program without Pekko. */
-  public static GatewayMailbox withoutActorSystem() {
+  static VolumeGatewayActor withoutActorSystem() {
     return new VolumeGatewayActor();
   }
 
+  /** Gives the actor its state, which is created later because it needs the mailbox. */
+  void own(GatewayRequestHandler state) {
+    handler = state;
+  }
+
+  private GatewayRequestHandler handler() {
+    return Objects.requireNonNull(handler, "the gateway actor has no volume yet");
+  }
+
   /** Uses no builder or supervisor, because every system call passes through here. */
-  private final class Running extends ExtensibleBehavior<Command> {
+  private final class Running extends ExtensibleBehavior<GatewayCommand> {
     @Override
-    public Behavior<Command> receive(TypedActorContext<Command> context, Command command) {
+    public Behavior<GatewayCommand> receive(
+        TypedActorContext<GatewayCommand> context, GatewayCommand command) {
       unprocessed.remove(command);
       processOrReport(command);
-      return command instanceof Stop ? Behaviors.stopped() : Behaviors.same();
+      return command instanceof GatewayCommand.Stop ? Behaviors.stopped() : Behaviors.same();
     }
 
     @Override
-    public Behavior<Command> receiveSignal(TypedActorContext<Command> context, Signal signal) {
+    public Behavior<GatewayCommand> receiveSignal(
+        TypedActorContext<GatewayCommand> context, Signal signal) {
       if (signal instanceof PostStop) {
         isStopped = true;
         drain();
@@ -117,7 +106,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   }
 
   /** A failure must not unwind into the unrelated call that this thread may be serving. */
-  private void processOrReport(Command command) {
+  private void processOrReport(GatewayCommand command) {
     try {
       process(command);
     } catch (RuntimeException e) { // a restart could not restore the open files
@@ -128,19 +117,67 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     }
   }
 
-  private void process(Command command) {
+  private void process(GatewayCommand command) {
     processingThread = Thread.currentThread();
     try {
-      if (command instanceof Call<?> call) {
-        memo = call.memo;
-        call.start();
-      } else if (command instanceof Event event) {
-        event.action().run();
-      }
+      handle(command);
     } finally {
       memo = IdempotencyRecord.NONE;
       processingThread = null;
     }
+  }
+
+  private void handle(GatewayCommand command) {
+    switch (command) {
+      case GatewayCommand.Ask<?> ask -> onAsk(ask);
+      case GatewayCommand.Replied<?> reply -> onReplied(reply);
+      case GatewayCommand.Resume resume -> resume.continuation().run();
+      case GatewayCommand.Notification notification -> handler().lifecycle().on(notification);
+      case GatewayCommand.RunTask<?> task -> onRunTask(task);
+      case GatewayCommand.Stop _ -> {}
+    }
+  }
+
+  private <T> void onAsk(GatewayCommand.Ask<T> ask) {
+    memo = ask.replyTo().memo;
+    ask.replyTo().completeWith(startOrFail(() -> handler().start(ask.request())));
+  }
+
+  private <T> void onRunTask(GatewayCommand.RunTask<T> run) {
+    memo = run.replyTo().memo;
+    run.replyTo().completeWith(startOrFail(run.task()));
+  }
+
+  private static <T> void onReplied(GatewayCommand.Replied<T> reply) {
+    PendingCall.complete(reply.request(), reply.value(), reply.failure());
+  }
+
+  /**
+   * Sends a request with the caller's idempotency record. Unless the caller is the actor, the reply
+   * completes outside it.
+   */
+  <T> CompletionStage<Result<T>> ask(GatewayRequest<T> request) {
+    if (isCurrent()) {
+      return handler().start(request);
+    }
+    PendingCall<Result<T>> call = new PendingCall<>();
+    // A close unlocks on the thread that has just delivered the reply to its flush.
+    boolean mayRunActor =
+        isRequestThread()
+            || (request instanceof GatewayRequest.Unlock && GatewayActorRunner.isInEffect());
+    send(new GatewayCommand.Ask<>(request, call), mayRunActor);
+    return call.takeResult();
+  }
+
+  /** Waits for the reply to a request that needs no server. */
+  <T> T await(GatewayRequest<T> query) {
+    CompletionStage<Result<T>> reply = ask(query);
+    CallerRunsThread.beforeWaiting();
+    return reply.toCompletableFuture().join().orThrow();
+  }
+
+  void tell(GatewayCommand.Notification notification) {
+    handleOrSend(notification, isRequestThread());
   }
 
   @Override
@@ -164,12 +201,12 @@ public final class VolumeGatewayActor implements GatewayMailbox {
 
   /** Stops the actor after the messages that it has now. */
   public void stop() {
-    send(new Stop(), false);
+    send(new GatewayCommand.Stop(), false);
   }
 
-  private void send(Command command, boolean mayRunActor) {
+  private void send(GatewayCommand command, boolean mayRunActor) {
     unprocessed.add(command);
-    ActorRef<Command> actor = self;
+    ActorRef<GatewayCommand> actor = self;
     if (actor == null || isStopped) {
       GatewayActorRunner.run(this::drain);
     } else if (mayRunActor && !Thread.currentThread().isInterrupted()) {
@@ -182,7 +219,7 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   private void drain() {
     while (!unprocessed.isEmpty() && isDraining.compareAndSet(false, true)) {
       try {
-        Command next = unprocessed.poll();
+        GatewayCommand next = unprocessed.poll();
         if (next != null && isStopped) {
           processOrReport(next);
         } else if (next != null) {
@@ -204,25 +241,25 @@ public final class VolumeGatewayActor implements GatewayMailbox {
 
   @Override
   public void execute(Runnable event) {
-    send(new Event(event), false);
+    send(new GatewayCommand.Resume(event), false);
   }
 
   @Override
   public void run(Runnable action) {
-    run(action, isRequestThread());
+    handleOrSend(new GatewayCommand.Resume(action), isRequestThread());
   }
 
-  private void run(Runnable action, boolean mayRunActor) {
+  private void handleOrSend(GatewayCommand command, boolean mayRunActor) {
     if (isCurrent()) {
-      action.run();
+      handle(command);
     } else {
-      send(new Event(action), mayRunActor);
+      send(command, mayRunActor);
     }
   }
 
   @Override
   public void deliver(Runnable event) {
-    run(event, true);
+    handleOrSend(new GatewayCommand.Resume(event), true);
   }
 
   @Override
@@ -230,14 +267,18 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     if (isCurrent()) {
       return operation.get();
     }
-    Call<T> call = new Call<>(operation);
-    send(call, isRequestThread());
-    call.sender = null;
-    return call.result;
+    PendingCall<T> call = new PendingCall<>();
+    send(new GatewayCommand.RunTask<>(operation, call), isRequestThread());
+    return call.takeResult();
   }
 
-  @Override
-  public <T> T join(CompletionStage<T> result) {
+  /**
+   * Waits for a result of the actor.
+   *
+   * @throws IllegalStateException if the actor stops first. Its timers may have stopped with it, so
+   *     that the result would never come
+   */
+  <T> T join(CompletionStage<T> result) {
     CompletableFuture<T> future = result.toCompletableFuture();
     var unused = CompletableFuture.anyOf(future, stopped).join();
     if (!future.isDone()) {
@@ -250,22 +291,22 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   public <T> CompletionStage<T> pipeIn(CompletionStage<T> reply) {
     assert isCurrent() : "a request was sent from outside the gateway actor";
     CompletableFuture<T> delivered = new CompletableFuture<>();
-    forward(reply, delivered, this::deliver);
+    pipeToSelf(reply, delivered);
     return delivered;
   }
 
   @Override
   public <T> CompletionStage<T> pipeOut(CompletionStage<T> result) {
-    CompletableFuture<T> returned = new CompletableFuture<>();
-    forward(result, returned, VolumeGatewayActor::answer);
-    return returned;
+    PendingCall<T> call = new PendingCall<>();
+    call.completeWith(result.toCompletableFuture());
+    return call.takeResult();
   }
 
   @Override
   public <T> CompletionStage<T> offload(Supplier<CompletionStage<T>> work) {
     assert isCurrent() : "a request was sent from outside the gateway actor";
     CompletableFuture<T> delivered = new CompletableFuture<>();
-    GatewayActorRunner.outside(() -> forward(startOrFail(work), delivered, this::deliver));
+    GatewayActorRunner.outside(() -> pipeToSelf(startOrFail(work), delivered));
     return delivered;
   }
 
@@ -278,33 +319,10 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     }
   }
 
-  private static boolean hasSucceeded(CompletableFuture<?> future) {
-    return future.isDone() && !future.isCompletedExceptionally();
-  }
-
-  /** The thread may be within another call, whose record the continuation must not see. */
-  private static void answer(Runnable continuation) {
-    GatewayActorRunner.outside(
-        () -> {
-          if (IdempotencyRecord.OF_CALL.isBound()) {
-            ScopedValue.where(IdempotencyRecord.OF_CALL, IdempotencyRecord.NONE).run(continuation);
-          } else {
-            continuation.run();
-          }
-        });
-  }
-
-  private static <T> void forward(CompletionStage<T> from, CompletableFuture<T> to, Executor via) {
+  private <T> void pipeToSelf(CompletionStage<T> reply, CompletableFuture<T> request) {
     var unused =
-        from.whenComplete(
+        reply.whenComplete(
             (value, failure) ->
-                via.execute(
-                    () -> {
-                      if (failure == null) {
-                        to.complete(value);
-                      } else {
-                        to.completeExceptionally(failure);
-                      }
-                    }));
+                handleOrSend(new GatewayCommand.Replied<>(request, value, failure), true));
   }
 }
