@@ -7,7 +7,6 @@ import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientReplyEnvelope;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
-import io.troupe.gateway.relay.RequestForwardingActor;
 import io.troupe.gateway.rpc.ClientToNodeConnection;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.ShardedEntityIds;
@@ -56,7 +55,7 @@ final class LegacyArteryLink implements ClientToNodeConnection {
     this.peer = peer;
     ActorRefResolver resolver = ActorRefResolver.get(system);
     String root = NodeAddresses.address(address) + "/system/";
-    this.gateway = resolver.resolveActorRef(root + RequestForwardingActor.NAME);
+    this.gateway = resolver.resolveActorRef(root + ClientRequestEnvelope.RECEIVER);
     this.volumes = resolver.resolveActorRef(root + "sharding/" + ShardedEntityTypes.VOLUME.name());
     this.files = resolver.resolveActorRef(root + "sharding/" + ShardedEntityTypes.FILE.name());
     generation.recordReply();
@@ -121,7 +120,8 @@ final class LegacyArteryLink implements ClientToNodeConnection {
   @Override
   public boolean ping() {
     boolean isResponsive = unansweredPings.incrementAndGet() <= MAX_PINGS;
-    NodeAddresses.systemActor(system, NodeAddresses.address(address), RequestForwardingActor.NAME)
+    NodeAddresses.systemActor(
+            system, NodeAddresses.address(address), ClientRequestEnvelope.RECEIVER)
         .resolveOne(Duration.ofSeconds(MAX_PINGS))
         .thenAccept(
             actor -> {

@@ -1,5 +1,6 @@
 package io.troupe.gateway.relay;
 
+import com.typesafe.config.Config;
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.errors.Result;
@@ -21,6 +22,14 @@ import org.apache.pekko.actor.typed.ActorRef;
  * command.
  */
 public sealed interface ClientRequestEnvelope extends KryoSerializable {
+  /** The name under {@code /system} of the actor that receives envelopes on each node. */
+  String RECEIVER = "gateway";
+
+  /** Returns the maximum size of a request or reply. */
+  static int maxBytes(Config config) {
+    return config.getBytes("pekko.remote.artery.advanced.maximum-frame-size").intValue();
+  }
+
   /** To a Volume entity. */
   record ToVolume(PartitionId partition, VolumeCommand command) implements ClientRequestEnvelope {}
 

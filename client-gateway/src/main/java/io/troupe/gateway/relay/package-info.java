@@ -1,4 +1,6 @@
-/** The gateway actor, which relays the requests of clients outside the cluster to its entities. */
+/**
+ * The envelopes in which a node relays requests, replies and events between clients and entities.
+ */
 @NullMarked
 package io.troupe.gateway.relay;
 

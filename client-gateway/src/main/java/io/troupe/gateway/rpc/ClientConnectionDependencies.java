@@ -3,7 +3,7 @@ package io.troupe.gateway.rpc;
 import com.typesafe.config.Config;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.serialization.KryoSerializer;
-import io.troupe.gateway.relay.ClientRequestDispatcher;
+import io.troupe.gateway.relay.ClientRequestEnvelope;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -32,7 +32,7 @@ public sealed interface ClientConnectionDependencies {
   ExecutorService newBlockingExecutor();
 
   default int maxMessageBytes() {
-    return ClientRequestDispatcher.maxBytes(config());
+    return ClientRequestEnvelope.maxBytes(config());
   }
 
   /** Terminates a client's ActorSystem, and waits some seconds for that. */

@@ -12,16 +12,16 @@ import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectStreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.authorization.ClientConnectionHandlerFactory;
 import io.troupe.gateway.client.TroupeClient;
-import io.troupe.gateway.relay.ClientRequestDispatcher;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
-import io.troupe.gateway.relay.RequestForwardingActor;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcRole;
+import io.troupe.node.authorization.ClientConnectionHandlerFactory;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.login.NodePlugins;
+import io.troupe.node.relay.ClientRequestDispatcher;
+import io.troupe.node.relay.RequestForwardingActor;
 import io.troupe.osd.OsdRole;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.Entities;
@@ -269,7 +269,7 @@ final class NodeStarter {
     ActorRef<ClientRequestEnvelope> gateway =
         system.systemActorOf(
             RequestForwardingActor.create(all),
-            RequestForwardingActor.NAME,
+            ClientRequestEnvelope.RECEIVER,
             DispatcherSelector.fromConfig("troupe.dispatchers.metadata"));
     TlsContext tlsContext = keys.security();
     Optional<LegacyRequestServer> requests =

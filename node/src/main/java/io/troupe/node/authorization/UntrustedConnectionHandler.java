@@ -1,4 +1,4 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.access.InodePermissions;
@@ -25,9 +25,9 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.gateway.relay.ClientRequestDispatcher;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.gateway.relay.SessionEventEnvelope;
+import io.troupe.node.relay.ClientRequestDispatcher;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.security.CapabilitySigner;

@@ -1,7 +1,7 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
-import static io.troupe.gateway.authorization.AuthorizationFixture.VOLUME;
-import static io.troupe.gateway.authorization.AuthorizationFixture.nobody;
+import static io.troupe.node.authorization.AuthorizationFixture.VOLUME;
+import static io.troupe.node.authorization.AuthorizationFixture.nobody;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -13,8 +13,8 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
-import io.troupe.gateway.relay.ClientRequestDispatcher;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
+import io.troupe.node.relay.ClientRequestDispatcher;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.security.CapabilitySigner;

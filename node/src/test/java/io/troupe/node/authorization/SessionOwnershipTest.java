@@ -1,4 +1,4 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

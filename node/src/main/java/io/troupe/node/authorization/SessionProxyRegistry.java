@@ -1,4 +1,4 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.serialization.SerializationException;

@@ -1,9 +1,9 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
-import static io.troupe.gateway.authorization.AuthorizationFixture.ATTEMPT;
-import static io.troupe.gateway.authorization.AuthorizationFixture.attributes;
-import static io.troupe.gateway.authorization.AuthorizationFixture.lookup;
-import static io.troupe.gateway.authorization.AuthorizationFixture.nobody;
+import static io.troupe.node.authorization.AuthorizationFixture.ATTEMPT;
+import static io.troupe.node.authorization.AuthorizationFixture.attributes;
+import static io.troupe.node.authorization.AuthorizationFixture.lookup;
+import static io.troupe.node.authorization.AuthorizationFixture.nobody;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.access.InodePermissions;

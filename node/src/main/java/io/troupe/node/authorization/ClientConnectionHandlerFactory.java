@@ -1,12 +1,12 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
-import io.troupe.gateway.relay.ClientRequestDispatcher;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.gateway.relay.SessionEventEnvelope;
+import io.troupe.node.relay.ClientRequestDispatcher;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.security.CapabilitySigner;

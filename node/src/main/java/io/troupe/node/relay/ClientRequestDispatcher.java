@@ -1,4 +1,4 @@
-package io.troupe.gateway.relay;
+package io.troupe.node.relay;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.InlineAskPattern;
@@ -10,6 +10,9 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.serialization.ClientActorProxyResolver;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.serialization.SerializationException;
+import io.troupe.gateway.relay.ClientReplyEnvelope;
+import io.troupe.gateway.relay.ClientRequestEnvelope;
+import io.troupe.gateway.relay.SessionEventEnvelope;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.compat.LegacyRequestServer;
 import io.troupe.sharding.link.ClientRequestHandler;
@@ -109,7 +112,7 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
               config.getString(ARTERY + "canonical.hostname"),
               TlsContext.of(system),
               self,
-              maxBytes(config),
+              ClientRequestEnvelope.maxBytes(config),
               requests));
     } catch (IOException e) {
       LOG.warn(
@@ -117,11 +120,6 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
           e.getMessage());
       return Optional.empty();
     }
-  }
-
-  /** Returns the maximum size of a request or reply. */
-  public static int maxBytes(Config config) {
-    return config.getBytes(ARTERY + "advanced.maximum-frame-size").intValue();
   }
 
   /** For a trusted client of release 0.2, whose sessions are remote actors. */

@@ -1,4 +1,4 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.ReplicaSet;

@@ -1,13 +1,13 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
-import io.troupe.gateway.relay.ClientRequestDispatcher;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.gateway.relay.SessionEventEnvelope;
+import io.troupe.node.relay.ClientRequestDispatcher;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import java.util.Optional;

@@ -1,5 +1,6 @@
-package io.troupe.gateway.relay;
+package io.troupe.node.relay;
 
+import io.troupe.gateway.relay.ClientRequestEnvelope;
 import io.troupe.sharding.Entities;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -9,9 +10,6 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * entities.
  */
 public final class RequestForwardingActor {
-  /** The actor's name under {@code /system}. */
-  public static final String NAME = "gateway";
-
   private RequestForwardingActor() {}
 
   public static Behavior<ClientRequestEnvelope> create(Entities entities) {

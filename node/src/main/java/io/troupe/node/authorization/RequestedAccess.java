@@ -1,4 +1,4 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.file.FileCommand;

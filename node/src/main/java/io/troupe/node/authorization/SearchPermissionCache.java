@@ -1,4 +1,4 @@
-package io.troupe.gateway.authorization;
+package io.troupe.node.authorization;
 
 import io.troupe.actors.id.FileId;
 import java.util.LinkedHashMap;
