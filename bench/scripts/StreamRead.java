@@ -1,7 +1,6 @@
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.gateway.nio.TroupeOpenOption;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,7 +33,7 @@ public final class StreamRead {
         Files.deleteIfExists(copy);
         long start = System.nanoTime();
         if (args[2].equals("nio")) {
-          copy(Files.newInputStream(fs.getPath(path), TroupeOpenOption.READ_AHEAD), copy);
+          copy(Files.newInputStream(fs.getPath(path)), copy);
         } else {
           try (TroupeFile file = volume.open(path).toCompletableFuture().join()) {
             copy(file.inputStream(0), copy);

@@ -205,7 +205,7 @@ final class CopyMoveOperation {
     try (TroupeFileChannel out = to.fileSystem().open(to, CREATE, mode);
         OutputStream written = to.fileSystem().output(out, false);
         TroupeFileChannel read = source.fileSystem().open(source, READ, 0);
-        InputStream in = new TroupeInputStream(read, true)) {
+        InputStream in = new TroupeInputStream(read)) {
       in.transferTo(written);
       if (moving) {
         // Otherwise a crash could keep the removal of the source and lose the copy.

@@ -181,14 +181,12 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
 
   @Override
   public InputStream newInputStream(Path path, OpenOption... options) throws IOException {
-    Set<OpenOption> all = new HashSet<>(List.of(options));
-    boolean readsAhead = all.remove(TroupeOpenOption.READ_AHEAD);
-    NioOpenMode mode = NioOpenMode.of(all);
+    NioOpenMode mode = NioOpenMode.of(new HashSet<>(List.of(options)));
     if (mode.write()) {
       throw new UnsupportedOperationException(
           "an input stream cannot be opened with WRITE or APPEND");
     }
-    return new TroupeInputStream(channel(path, mode), readsAhead);
+    return new TroupeInputStream(channel(path, mode));
   }
 
   @Override

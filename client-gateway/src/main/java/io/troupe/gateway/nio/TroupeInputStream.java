@@ -6,21 +6,24 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An input stream over a channel. By default each read returns current data, and only calls that
- * consume the rest of the file read ahead: the Java client holds no delegations, so it does not
- * learn of other clients' writes. A snapshot's file cannot change, and is always read ahead.
+ * An input stream over a channel. The Java client holds no delegations, so it does not learn of
+ * other clients' writes. A stream therefore returns current data until it proves to be a bulk
+ * reader, and only then reads ahead. A snapshot's file cannot change, and is always read ahead.
  */
 final class TroupeInputStream extends InputStream {
   private static final int COPY_BYTES = 1 << 18;
+  private static final int BULK_READ_BYTES = 1 << 20;
 
   private final TroupeFileChannel channel;
-  private final boolean readsAhead;
 
-  TroupeInputStream(TroupeFileChannel channel, boolean readsAhead) {
+  /** The bytes read since the start, the last skip or the last end of the file. */
+  private final AtomicLong sequentialBytes = new AtomicLong();
+
+  TroupeInputStream(TroupeFileChannel channel) {
     this.channel = channel;
-    this.readsAhead = readsAhead || SnapshotInodeNumbers.isInSnapshot(channel.inode());
   }
 
   @Override
@@ -31,7 +34,22 @@ final class TroupeInputStream extends InputStream {
 
   @Override
   public int read(byte[] to, int at, int length) throws IOException {
-    return channel.readNext(ByteBuffer.wrap(to, at, length), readsAhead);
+    boolean readsAhead =
+        sequentialBytes.get() >= BULK_READ_BYTES
+            || SnapshotInodeNumbers.isInSnapshot(channel.inode());
+    int read = channel.readNext(ByteBuffer.wrap(to, at, length), readsAhead);
+    if (read < 0) {
+      endSequence();
+    } else {
+      sequentialBytes.addAndGet(read);
+    }
+    return read;
+  }
+
+  private void endSequence() {
+    if (sequentialBytes.getAndSet(0) >= BULK_READ_BYTES) {
+      channel.discardReadAhead();
+    }
   }
 
   @Override
@@ -61,6 +79,9 @@ final class TroupeInputStream extends InputStream {
     long from = channel.position();
     long skipped = n <= 0 ? 0 : Math.clamp(channel.size() - from, 0, n);
     channel.position(from + skipped);
+    if (skipped > 0) {
+      endSequence();
+    }
     return skipped;
   }
 

@@ -10,7 +10,6 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
-import io.troupe.gateway.nio.TroupeOpenOption;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.DifferentialFileSystemFuzzer;
 import java.io.ByteArrayInputStream;
@@ -161,22 +160,22 @@ final class NioFileSystemIntegrationTest {
 
   @Test
   void aStreamSeesWritesAndTruncatesWithinItsReadAhead() throws IOException {
-    int mib = 1 << 20;
-    byte[] bytes = new byte[6 * mib];
+    int step = 5 << 18;
+    byte[] bytes = new byte[6 * step];
     new Random(1).nextBytes(bytes);
     Path file = Files.write(home.getPath("/read-ahead"), bytes);
-    try (InputStream in = Files.newInputStream(file, TroupeOpenOption.READ_AHEAD);
+    try (InputStream in = Files.newInputStream(file);
         FileChannel writer = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      assertThat(in.readNBytes(mib)).isEqualTo(Arrays.copyOf(bytes, mib));
+      assertThat(in.readNBytes(step)).isEqualTo(Arrays.copyOf(bytes, step));
 
-      bytes[mib + 5]++;
-      writer.write(ByteBuffer.wrap(bytes, mib + 5, 1), mib + 5);
-      assertThat(in.readNBytes(mib)).isEqualTo(Arrays.copyOfRange(bytes, mib, 2 * mib));
+      bytes[step + 5]++;
+      writer.write(ByteBuffer.wrap(bytes, step + 5, 1), step + 5);
+      assertThat(in.readNBytes(step)).isEqualTo(Arrays.copyOfRange(bytes, step, 2 * step));
 
-      writer.truncate(2 * mib + 9);
-      assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(bytes, 2 * mib, 2 * mib + 9));
+      writer.truncate(2 * step + 9);
+      assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(bytes, 2 * step, 2 * step + 9));
 
-      writer.write(ByteBuffer.wrap(new byte[] {7}), 2 * mib + 9);
+      writer.write(ByteBuffer.wrap(new byte[] {7}), 2 * step + 9);
       assertThat(in.readAllBytes()).containsExactly(7);
     }
     Files.delete(file);
@@ -206,12 +205,12 @@ final class NioFileSystemIntegrationTest {
 
   @Test
   void eachLockDiscardsWhatAStreamHasReadAhead() throws IOException {
-    int step = 1 << 18;
-    Path file = Files.write(home.getPath("/locked"), new byte[16 * step]);
+    int step = 5 << 18;
+    Path file = Files.write(home.getPath("/locked"), new byte[4 * step]);
     try (FileSystem other = openWithAnotherClient();
         FileChannel writer = FileChannel.open(other.getPath("/locked"), StandardOpenOption.WRITE);
         FileChannel locker = FileChannel.open(file, StandardOpenOption.WRITE);
-        InputStream in = Files.newInputStream(file, TroupeOpenOption.READ_AHEAD)) {
+        InputStream in = Files.newInputStream(file)) {
       assertThat(in.readNBytes(step)).hasSize(step);
 
       for (long offset = step; offset <= 2L * step; offset += step) {
