@@ -9,9 +9,10 @@ import io.troupe.actors.metrics.OperationOutcomeCategory;
 import io.troupe.actors.metrics.RequestMetricsInterceptor;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.PackedFileOffsetCodec;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replicaset.ReplicaSetHost;
@@ -47,9 +48,9 @@ final class ClientIoMeter {
   ObjectRequestWithPayload meter(ObjectRequestWithPayload task) {
     ObjectRequest request = task.request();
     boolean isFromClient =
-        ReplicaSetHost.isSegment(request.file())
-            ? request.referral().isPresent()
-            : request.viewVersion() < ObjectRequest.COPIES;
+        request.target() instanceof ObjectTarget.SetStorage
+            ? request.redirect().isPresent()
+            : !(request.target() instanceof ObjectTarget.Migration);
     return isFromClient
         ? new ObjectRequestWithPayload(request, task.payload(), new MeteredResponder(task))
         : task;
@@ -102,15 +103,6 @@ final class ClientIoMeter {
       end(OperationOutcomeCategory.OK);
     }
 
-    /** An append that has missed the end of the file was not written. */
-    private void endAppend(long position) {
-      int objectBytes = request.append().map(ObjectRequest.Append::objectSizeBytes).orElse(0);
-      boolean isWritten =
-          PackedFileOffsetCodec.offset(position, objectBytes)
-              == request.object() * objectBytes + request.offsetInObject();
-      end(isWritten ? OperationOutcomeCategory.OK : OperationOutcomeCategory.RETRY);
-    }
-
     @Override
     public boolean begin() {
       boolean isInTime = client.begin();
@@ -127,33 +119,13 @@ final class ClientIoMeter {
     }
 
     @Override
-    public void ok(MemorySegment bytes, long incarnation, long rank) {
-      succeed(bytes);
-      client.ok(bytes, incarnation, rank);
-    }
-
-    @Override
-    public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
-      succeed(bytes);
-      client.read(bytes, incarnation, truncateEpoch, rank);
-    }
-
-    @Override
-    public void appended(long end, long incarnation) {
-      endAppend(end);
-      client.appended(end, incarnation);
-    }
-
-    @Override
-    public void appended(long end, long incarnation, long rank) {
-      endAppend(end);
-      client.appended(end, incarnation, rank);
-    }
-
-    @Override
-    public void synced(long incarnation, long rank) {
-      end(OperationOutcomeCategory.OK);
-      client.synced(incarnation, rank);
+    public void ok(MemorySegment bytes, ObjectIoResult result) {
+      if (request instanceof ObjectRequest.AppendingWrite append && !append.isWritten(result)) {
+        end(OperationOutcomeCategory.RETRY);
+      } else {
+        succeed(bytes);
+      }
+      client.ok(bytes, result);
     }
 
     @Override

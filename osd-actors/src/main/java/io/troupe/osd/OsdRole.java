@@ -17,6 +17,7 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.ObjectStreamSettings;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
@@ -372,14 +373,13 @@ public final class OsdRole implements AutoCloseable {
                   && request.lengthBytes() >= ReadRedirectRequestFields.LEAST_BYTES) {
                 readBalancer.recordRead(request.lengthBytes(), System.nanoTime());
               }
-              if (!ReplicaSetHost.isSegment(request.file())
-                  || request.referral().filter(reader -> !reader.isForRecovery()).isPresent()) {
+              if (!(request.target() instanceof ObjectTarget.SetStorage)
+                  || request.redirect().filter(reader -> !reader.isForRecovery()).isPresent()) {
                 clientRequests.increment();
               }
               ObjectRequestWithPayload task =
                   new ObjectRequestWithPayload(request, payload, responder);
-              if (request.kind() == ObjectRequest.Kind.CACHE
-                  || request.set() == ObjectRequest.CACHE_SET) {
+              if (request instanceof ObjectRequest.CacheCall) {
                 dispatchCacheRequest(task, entities);
               } else {
                 dispatch(
@@ -394,11 +394,9 @@ public final class OsdRole implements AutoCloseable {
     ObjectRequest request = task.request();
     Optional<CacheRequest> decoded = CacheRequestCodec.decode(request, task.payload());
     Optional<ObjectCacheActor> running = cache;
-    if (decoded.isEmpty()
-        || request.kind() != ObjectRequest.Kind.CACHE
-        || ReplicaSetHost.isSegment(request.file())) {
+    if (decoded.isEmpty()) {
       task.responder().failed(Errno.EINVAL, "the request about read-only replicas is malformed");
-    } else if (request.set() != ObjectRequest.CACHE_SET) {
+    } else if (!(request.target() instanceof ObjectTarget.Cache)) {
       // The entity decodes a copy, because the stream frees the payload of a request that expires.
       ObjectRequestWithPayload copy =
           new ObjectRequestWithPayload(
@@ -419,7 +417,8 @@ public final class OsdRole implements AutoCloseable {
   }
 
   private OsdId ownerOf(ObjectRequest request) {
-    return request.set() == 0 ? osd : OsdId.ofSet(request.set());
+    int set = request.target().set();
+    return set == 0 ? osd : OsdId.ofSet(set);
   }
 
   private void dispatch(
@@ -429,11 +428,9 @@ public final class OsdRole implements AutoCloseable {
     OsdId owner = ownerOf(request);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       entities.tellHere(owner, file, task);
-    } else if (file.inode() != FileId.ROOT_INODE || ReplicaSetHost.isSegment(file)) {
+    } else if (!(request.target() instanceof ObjectTarget.Volume)) {
       task.responder()
-          .failed(
-              Errno.EINVAL,
-              "a batch of small reads and writes must be addressed to the root inode of a volume");
+          .failed(Errno.EINVAL, "a batch of small reads and writes must be addressed to a volume");
     } else {
       Optional<CertificateSubject> clientSubject = task.responder().untrustedClient();
       entities.tellHere(

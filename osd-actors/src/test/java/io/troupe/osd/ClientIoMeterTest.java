@@ -8,9 +8,12 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.OperationOutcomeCategory;
+import io.troupe.actors.stream.ObjectExtent;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectRequest.Kind;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.osd.replica.ObjectRequestWithPayload;
 import java.lang.foreign.MemorySegment;
@@ -34,9 +37,6 @@ final class ClientIoMeterTest {
     public void ok(MemorySegment bytes, long incarnation) {}
 
     @Override
-    public void appended(long end, long incarnation) {}
-
-    @Override
     public void failed(Errno errno, String detail) {}
   }
 
@@ -45,11 +45,16 @@ final class ClientIoMeterTest {
   }
 
   private static ObjectRequest request(Kind kind, int length, int view) {
-    return new ObjectRequest(kind, new FileId(VOLUME, length), 0, 0, length, 0, view);
+    return ObjectRequest.of(
+        kind,
+        ObjectTarget.live(new FileId(VOLUME, length), 0, view),
+        new ObjectExtent(0, 0, length));
   }
 
   private static Optional<SmallIoBatchCodec.MemberResult> served(int length) {
-    return Optional.of(new SmallIoBatchCodec.MemberResult(0, 0, 0, bytes(length)));
+    return Optional.of(
+        new SmallIoBatchCodec.MemberResult(
+            new ObjectIoResult.Transferred(length, 0), bytes(length)));
   }
 
   private ObjectResponder meter(ObjectRequest request, MemorySegment payload) {
@@ -75,7 +80,12 @@ final class ClientIoMeterTest {
 
   @Test
   void copiesAndLateWritesAddNoBytes() {
-    meter(request(Kind.WRITE, 10, ObjectRequest.COPIES), bytes(10)).ok(bytes(0), 0);
+    meter(
+            new ObjectRequest.Write(
+                new ObjectTarget.Migration(new FileId(VOLUME, 10), 0, 0, 0),
+                ObjectExtent.ofLength(10)),
+            bytes(10))
+        .ok(bytes(0), 0);
     ObjectResponder late = meter(request(Kind.WRITE, 10, 0), bytes(10));
     assertThat(late.begin()).isFalse();
     late.failed(Errno.EIO, "a second reply");

@@ -4,6 +4,7 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import java.lang.foreign.MemorySegment;
@@ -11,9 +12,9 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The payload of an {@link ObjectRequest.Kind#CACHE} request, which names the file, the snapshot
- * and an object. A request for a cache has the set {@link ObjectRequest#CACHE_SET}; any other is
- * for the master of the file's store. {@link CacheRequestCodec} has the format. Since protocol 21.
+ * The payload of an {@link ObjectRequest.CacheCall}, which names the file, the snapshot and an
+ * object. A request for a cache has the target {@code ObjectTarget.Cache}; any other is for the
+ * master of the file's store. {@link CacheRequestCodec} has the format. Since protocol 21.
  */
 public sealed interface CacheRequest {
   /** An object in one version. */
@@ -87,7 +88,7 @@ public sealed interface CacheRequest {
   /**
    * Sends this request, and returns the reply.
    *
-   * @param about supplies the file, snapshot, object, truncate epoch, view version and set
+   * @param about supplies the target and the object
    */
   default CompletionStage<Result<MemorySegment>> send(ObjectRequest about, Transport transport) {
     return send(about, MemorySegment.NULL, transport);
@@ -104,19 +105,9 @@ public sealed interface CacheRequest {
     MemorySegment memory =
         buffer.byteSize() == length ? buffer : MemorySegment.ofArray(new byte[length]);
     memory.copyFrom(payload);
-    ObjectRequest live =
-        new ObjectRequest(
-                ObjectRequest.Kind.CACHE,
-                about.file(),
-                about.object(),
-                0,
-                length,
-                about.truncateEpoch(),
-                about.viewVersion())
-            .of(about.set());
+    ObjectRequest call =
+        new ObjectRequest.CacheCall(about.target(), new ObjectExtent(about.object(), 0, length));
     return AsyncResultCombinators.map(
-        transport.transfer(
-            about.snapshot() == 0 ? live : live.inSnapshot(about.snapshot()), memory),
-        reply -> memory.asSlice(0, reply.bytes()));
+        transport.transfer(call, memory), reply -> memory.asSlice(0, reply.bytes()));
   }
 }

@@ -3,6 +3,7 @@ package io.troupe.actors.cache;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -147,6 +148,6 @@ public final class CacheRequestCodec {
   }
 
   private static boolean isStore(OsdId store) {
-    return !store.isSet() || (store.set() > 0 && store.set() != ObjectRequest.CACHE_SET);
+    return !store.isSet() || (store.set() > 0 && store.set() <= ObjectTarget.MAX_SET);
   }
 }

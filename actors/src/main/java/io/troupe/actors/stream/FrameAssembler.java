@@ -154,22 +154,7 @@ final class FrameAssembler implements FragmentHandler {
 
   /** Whether a frame counts as traffic. Pings must not keep the pollers awake. */
   private static boolean isWork(ObjectStreamFrameHeader frame) {
-    return switch (frame.kind()) {
-      case PING, PONG -> false;
-      case HELLO,
-          WELCOME,
-          READ,
-          SNAPSHOT_READ,
-          WRITE,
-          REWRITE,
-          SHOW,
-          BATCH,
-          CACHE,
-          REPLY,
-          BATCH_REPLY,
-          BYE ->
-          true;
-    };
+    return !(frame.body() instanceof FrameBody.Ping || frame.body() instanceof FrameBody.Pong);
   }
 
   private static void finish(PartialFrame p) {

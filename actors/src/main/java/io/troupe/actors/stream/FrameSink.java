@@ -22,11 +22,15 @@ interface FrameSink {
    * @param startDeadline the deadline for starting the request, by the OSD's clock
    */
   default SendResult trySend(
-      long connection, long correlation, long startDeadline, PendingClientObjectRequest p) {
+      int version,
+      long connection,
+      long correlation,
+      long startDeadline,
+      PendingClientObjectRequest p) {
+    MemorySegment payload = p.payload();
+    FrameBody body = new FrameBody.Request(startDeadline, p.request());
     return trySend(
-        ObjectStreamFrameHeader.request(
-            connection, correlation, p.request(), startDeadline, p.payload()),
-        p.payload());
+        ObjectStreamFrameHeader.of(version, connection, correlation, body, payload), payload);
   }
 
   void close();

@@ -14,12 +14,8 @@ import java.util.function.LongSupplier;
 final class InFlightOsdRequest implements ObjectResponder {
   /** Receives the single reply, on any thread. */
   interface ReplySink {
-    /**
-     * Sends a success. The bytes are copied before the call returns.
-     *
-     * @param end see {@link ObjectIoResult}, which also describes the sequence number
-     */
-    void ok(InFlightOsdRequest request, MemorySegment bytes, long incarnation, long end, long rank);
+    /** Sends a success. The bytes are copied before the call returns. */
+    void ok(InFlightOsdRequest request, MemorySegment bytes, ObjectIoResult result);
 
     void failed(InFlightOsdRequest request, Errno errno, String detail);
 
@@ -112,16 +108,11 @@ final class InFlightOsdRequest implements ObjectResponder {
 
   @Override
   public void ok(MemorySegment bytes, long incarnation) {
-    ok(bytes, incarnation, 0);
+    ok(bytes, new ObjectIoResult.Transferred(request.transferred(bytes.byteSize()), incarnation));
   }
 
   @Override
-  public void ok(MemorySegment bytes, long incarnation, long rank) {
-    read(bytes, incarnation, 0, rank);
-  }
-
-  @Override
-  public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
+  public void ok(MemorySegment bytes, ObjectIoResult result) {
     long expected =
         switch (request.kind()) {
           case READ -> request.lengthBytes();
@@ -132,19 +123,7 @@ final class InFlightOsdRequest implements ObjectResponder {
       failed(
           Errno.EIO, "the OSD answered with " + bytes.byteSize() + " bytes instead of " + expected);
     } else if (tryFinish()) {
-      replySink.ok(this, bytes, incarnation, truncateEpoch, rank);
-    }
-  }
-
-  @Override
-  public void appended(long end, long incarnation) {
-    appended(end, incarnation, 0);
-  }
-
-  @Override
-  public void appended(long end, long incarnation, long rank) {
-    if (tryFinish()) {
-      replySink.ok(this, MemorySegment.NULL, incarnation, end, rank);
+      replySink.ok(this, bytes, result);
     }
   }
 

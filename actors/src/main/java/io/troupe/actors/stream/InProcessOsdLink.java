@@ -92,7 +92,11 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
   /** The clock is the same at both ends, and so is the deadline. */
   @Override
   public SendResult trySend(
-      long connection, long correlation, long startDeadline, PendingClientObjectRequest p) {
+      int version,
+      long connection,
+      long correlation,
+      long startDeadline,
+      PendingClientObjectRequest p) {
     if (!server.isRunning()) {
       return SendResult.GONE;
     }
@@ -130,6 +134,19 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     return SendResult.DONE;
   }
 
+  private static ObjectIoResult withoutReplay(ObjectIoResult result) {
+    return switch (result) {
+      case ObjectIoResult.Read r ->
+          new ObjectIoResult.Read(
+              r.bytes(), r.incarnation(), r.truncateEpoch(), false, r.firstUnwritten());
+      case ObjectIoResult.Written w ->
+          new ObjectIoResult.Written(w.bytes(), w.incarnation(), 0, w.isSynced());
+      case ObjectIoResult.Appended a ->
+          new ObjectIoResult.Appended(a.bytes(), a.incarnation(), 0, a.position());
+      case ObjectIoResult.Transferred t -> t;
+    };
+  }
+
   /** Completes one pending request. */
   private final class LocalReplySink implements InFlightOsdRequest.ReplySink {
     private final long correlation;
@@ -148,21 +165,16 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     }
 
     @Override
-    public void ok(
-        InFlightOsdRequest request, MemorySegment read, long incarnation, long end, long sequence) {
+    public void ok(InFlightOsdRequest request, MemorySegment read, ObjectIoResult reply) {
       take(request)
           .ifPresent(
               p -> {
                 // A replay comes from a mount's journal, which has outlived a process.
                 boolean isLostWithClient =
-                    request.request().set() == 0 && request.request().rewrite().isEmpty();
+                    p.request().target().set() == 0
+                        && !(p.request() instanceof ObjectRequest.Replay);
                 Result<ObjectIoResult> result =
-                    Result.ok(
-                        new ObjectIoResult(
-                            p.transferred(read.byteSize()),
-                            incarnation,
-                            end,
-                            isLostWithClient ? 0 : sequence));
+                    Result.ok(isLostWithClient ? withoutReplay(reply) : reply);
                 try {
                   p.destination(read.byteSize()).copyFrom(read);
                 } catch (RuntimeException e) {

@@ -2,50 +2,67 @@ package io.troupe.actors.stream;
 
 import java.util.OptionalInt;
 
-/**
- * The result of a successful object read or write.
- *
- * @param incarnation the replica's incarnation; a write is durable once a sync of the same
- *     incarnation has succeeded
- * @param end for an {@linkplain ObjectRequest.Append append}, the previous end of the file; the
- *     data was written only if it starts there. For a read, the file's truncate epoch at the OSD,
- *     or 0 if not reported
- * @param sequence a write's sequence number across all incarnations of the OSD, used to {@linkplain
- *     ObjectRequest.Rewrite replay} it. For a read, see {@link #firstUnwritten}. 0 if the OSD does
- *     not support replay
- */
-public record ObjectIoResult(int bytes, long incarnation, long end, long sequence) {
-  /** The {@code end} of a write that the OSD has synced before its reply. */
-  static final long SYNCED = 1;
+/** The result of a successful {@link ObjectRequest}. */
+public sealed interface ObjectIoResult {
+  /** Returns the length of the request; for a batch or a cache call, that of the reply. */
+  int bytes();
+
+  /** Returns the replica's incarnation. A write is durable once that incarnation has synced. */
+  long incarnation();
 
   /**
-   * Whether a write is on stable storage: it was part of a {@link SmallIoBatchCodec}, or it asked
-   * for a sync, which release 0.2 ignores.
+   * The result of a read of a file.
+   *
+   * @param truncateEpoch the file's epoch when its data was looked up
+   * @param acceptsReplays whether the sender accepts replayed writes, which a cache does not
+   * @param firstUnwritten the offset, within the read, of the first zero that stands for a hole or
+   *     for lost data. OSDs before release 0.4 do not report it
    */
-  public boolean isSynced(ObjectRequest request) {
-    return request.kind() == ObjectRequest.Kind.WRITE
-        && request.append().isEmpty()
-        && end == SYNCED;
+  record Read(
+      int bytes,
+      long incarnation,
+      int truncateEpoch,
+      boolean acceptsReplays,
+      OptionalInt firstUnwritten)
+      implements ObjectIoResult {}
+
+  /** The result of a write, punch or replay in a file. */
+  record Written(int bytes, long incarnation, long sequence, boolean isSynced)
+      implements ObjectIoResult {}
+
+  /**
+   * The result of an {@link ObjectRequest.AppendingWrite}.
+   *
+   * @param position the {@link PackedFileOffsetCodec} at which the data belongs; it was written
+   *     only if it starts there
+   */
+  record Appended(int bytes, long incarnation, long sequence, long position)
+      implements ObjectIoResult {}
+
+  /** The result of a request that reports nothing about a file, such as one for a segment. */
+  record Transferred(int bytes, long incarnation) implements ObjectIoResult {}
+
+  /**
+   * Returns a write's sequence number across all incarnations of the OSD, which its {@linkplain
+   * ObjectRequest.Replay replay} names; 0 if the request cannot be replayed.
+   */
+  default long sequence() {
+    return 0;
   }
 
   /**
-   * Returns this result of a read with the offset, within the read, of the first byte that the OSD
-   * has never stored.
+   * Whether a write is on stable storage: it was part of a batch, or it asked for a sync, which
+   * release 0.2 ignores.
    */
-  public ObjectIoResult withUnwrittenAt(int offsetInRead) {
-    return new ObjectIoResult(bytes, incarnation, end, ~offsetInRead);
+  default boolean isSynced() {
+    return false;
   }
 
   /**
-   * Returns the offset, within a read, of the first zero that stands for a hole or for lost data.
-   * Empty if there is none, or if the OSD does not tell, as before release 0.4.
+   * Returns the result of a read as a migration's source passes it on, which accepts no replays.
    */
-  public OptionalInt firstUnwritten() {
-    return sequence < 0 ? OptionalInt.of((int) ~sequence) : OptionalInt.empty();
-  }
-
-  /** Whether the sender accepts replayed writes. A cache does not, and has no incarnation. */
-  public boolean acceptsReplays() {
-    return sequence != 0 && incarnation != 0;
+  default Read forwardedBy(long source) {
+    int epoch = this instanceof Read read ? read.truncateEpoch : 0;
+    return new Read(bytes(), source, epoch, false, OptionalInt.empty());
   }
 }

@@ -29,41 +29,9 @@ public interface ObjectResponder {
    */
   void ok(MemorySegment bytes, long incarnation);
 
-  /**
-   * Replies with success, on an OSD that supports write replay.
-   *
-   * @param sequence see {@link ObjectIoResult}
-   */
-  default void ok(MemorySegment bytes, long incarnation, long sequence) {
-    ok(bytes, incarnation);
-  }
-
-  /**
-   * Replies to a read of a file that other clients may have truncated.
-   *
-   * @param truncateEpoch the file's epoch when its data was looked up
-   * @param sequence see {@link ObjectIoResult}
-   */
-  default void read(MemorySegment bytes, long incarnation, int truncateEpoch, long sequence) {
-    ok(bytes, incarnation);
-  }
-
-  /**
-   * Replies to an {@linkplain ObjectRequest.Append append}.
-   *
-   * @param end the {@link PackedFileOffsetCodec} of the file's end; the data was written only if it
-   *     starts there
-   */
-  void appended(long end, long incarnation);
-
-  /** Replies to an append, on an OSD that supports write replay. */
-  default void appended(long end, long incarnation, long sequence) {
-    appended(end, incarnation);
-  }
-
-  /** Success of a write that {@linkplain ObjectRequest#syncs asked for a sync} and got it. */
-  default void synced(long incarnation, long sequence) {
-    appended(ObjectIoResult.SYNCED, incarnation, sequence);
+  /** Replies with success, and with what a read or write of a file reports. */
+  default void ok(MemorySegment bytes, ObjectIoResult result) {
+    ok(bytes, result.incarnation());
   }
 
   void failed(Errno errno, String detail);

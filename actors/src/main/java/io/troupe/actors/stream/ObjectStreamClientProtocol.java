@@ -180,8 +180,7 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
       fail("idle timeout");
     } else if (now - lastPingNanos > settings.pingInterval().toNanos()) {
       lastPingNanos = now;
-      if (window.trySend(ObjectStreamFrameHeader.ping(identity.connection(), now))
-          == FrameSink.SendResult.GONE) {
+      if (window.trySend(window.control(new FrameBody.Ping(now))) == FrameSink.SendResult.GONE) {
         fail("its stream has ended");
       }
     }
@@ -219,9 +218,7 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
     String text = endReason();
     window.end().forEach(p -> p.fail(Errno.ETIMEDOUT, text));
     if (out != null && phase == Phase.OPEN) {
-      ObjectStreamFrameHeader bye =
-          ObjectStreamFrameHeader.control(
-              ObjectStreamFrameHeader.Kind.BYE, identity.connection(), 0, 0, MemorySegment.NULL);
+      ObjectStreamFrameHeader bye = window.control(new FrameBody.Bye());
       FrameSink.SendResult unused = out.trySend(bye, MemorySegment.NULL);
     }
   }
@@ -234,23 +231,23 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
     if (frame.connection() != identity.connection() || hasEnded()) {
       return Optional.empty();
     }
-    return switch (frame.kind()) {
-      case WELCOME -> {
+    return switch (frame.body()) {
+      case FrameBody.Welcome(FrameBody.Grant grant) -> {
         if (phase != Phase.OPEN) {
           roundTripNanos = (clock.getAsLong() - begunNanos) / HANDSHAKE_ROUND_TRIPS;
         }
-        window.onOsdClock(frame.stamp(), clock.getAsLong());
-        updateWindow(frame);
+        window.onOsdClock(grant.osdClock(), clock.getAsLong());
+        updateWindow(frame.version(), grant);
         yield Optional.empty();
       }
-      case PONG -> {
-        roundTripNanos = Math.max(0, clock.getAsLong() - frame.correlation());
-        window.onOsdClock(frame.stamp(), frame.correlation(), clock.getAsLong());
-        updateWindow(frame);
+      case FrameBody.Pong(FrameBody.Grant grant, long sentAt) -> {
+        roundTripNanos = Math.max(0, clock.getAsLong() - sentAt);
+        window.onOsdClock(grant.osdClock(), sentAt, clock.getAsLong());
+        updateWindow(frame.version(), grant);
         yield Optional.empty();
       }
-      case REPLY, BATCH_REPLY -> reply(frame);
-      case HELLO, READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, CACHE, PING, BYE ->
+      case FrameBody.Success _, FrameBody.UntypedSuccess _, FrameBody.Failure _ -> reply(frame);
+      case FrameBody.Hello _, FrameBody.Request _, FrameBody.Ping _, FrameBody.Bye _ ->
           Optional.empty();
     };
   }
@@ -261,10 +258,11 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   }
 
   /** Applies the window of a WELCOME or PONG; each may change it. */
-  private void updateWindow(ObjectStreamFrameHeader frame) {
+  private void updateWindow(int frameVersion, FrameBody.Grant grant) {
     if (out != null && phase != Phase.SILENT) {
       phase = Phase.OPEN;
-      window.open(out, frame.length(), frame.offset(), clock.getAsLong());
+      window.useFrameVersion(frameVersion);
+      window.open(out, grant.windowBytes(), grant.windowRequests(), clock.getAsLong());
     }
   }
 
@@ -276,7 +274,7 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
       return Optional.empty();
     }
     PendingClientObjectRequest p = pendingRequest.get();
-    if (frame.errno() != 0) {
+    if (frame.body() instanceof FrameBody.Failure) {
       return Optional.of(
           new ReplyReceiver(frame, p, MemorySegment.ofArray(new byte[frame.payloadLength()])));
     }
@@ -285,7 +283,18 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
       reply.unusable("its length differs from the requested length");
       return Optional.empty();
     }
+    if (frame.body() instanceof FrameBody.Success(_, ObjectIoResult result)
+        && !answers(result, p.request(), frame.payloadLength())) {
+      reply.unusable("it does not match the request");
+      return Optional.empty();
+    }
     return Optional.of(reply);
+  }
+
+  private static boolean answers(ObjectIoResult result, ObjectRequest request, int payloadLength) {
+    return result.bytes() == request.transferred(payloadLength)
+        && (result instanceof ObjectIoResult.Appended)
+            == (request instanceof ObjectRequest.AppendingWrite);
   }
 
   private final class ReplyReceiver implements FrameAssembler.PayloadReceiver {
@@ -315,18 +324,15 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
       if (window.finish(frame.correlation(), clock.getAsLong()).isEmpty()) {
         return;
       }
-      if (frame.errno() == 0) {
-        pending
-            .done()
-            .complete(
-                Result.ok(
-                    new ObjectIoResult(
-                        pending.transferred(frame.payloadLength()),
-                        frame.stamp(),
-                        frame.end(),
-                        frame.sequence())));
+      if (frame.body() instanceof FrameBody.Success(_, ObjectIoResult result)) {
+        pending.done().complete(Result.ok(result));
+      } else if (frame.body() instanceof FrameBody.UntypedSuccess reply) {
+        ObjectIoResult result =
+            FrameVersion3.result(reply, frame.payloadLength(), pending.request());
+        pending.done().complete(Result.ok(result));
       } else {
-        pending.fail(frame.failure(), ObjectStreamFrameHeader.text(memory));
+        pending.fail(
+            ((FrameBody.Failure) frame.body()).errno(), ObjectStreamFrameHeader.text(memory));
       }
     }
 

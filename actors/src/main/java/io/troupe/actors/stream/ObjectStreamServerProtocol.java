@@ -55,7 +55,8 @@ final class ObjectStreamServerProtocol {
 
   /** A client that has sent a HELLO and whose reply stream is being created. */
   private record PendingConnection(
-      ObjectStreamFrameHeader hello,
+      long connection,
+      FrameBody.Hello hello,
       String channel,
       OsdPerClientState.Origin origin,
       long registrationId,
@@ -146,7 +147,8 @@ final class ObjectStreamServerProtocol {
     for (Iterator<PendingConnection> i = pendingConnections.values().iterator(); i.hasNext(); ) {
       PendingConnection o = i.next();
       try {
-        Optional<FrameSink> out = replyStreams.poll(o.registrationId, o.channel, o.hello.length());
+        Optional<FrameSink> out =
+            replyStreams.poll(o.registrationId, o.channel, o.hello.replyStream());
         if (out.isPresent()) {
           i.remove();
           opened++;
@@ -159,10 +161,9 @@ final class ObjectStreamServerProtocol {
                   settings,
                   rules,
                   clock.getAsLong());
-          peers.put(o.hello.connection(), connectedStreamClient);
+          peers.put(o.connection, connectedStreamClient);
           // If the WELCOME is lost, the client repeats its HELLO.
-          FrameSink.SendResult unused =
-              grant(connectedStreamClient, ObjectStreamFrameHeader.Kind.WELCOME, o.hello);
+          FrameSink.SendResult unused = connectedStreamClient.send(welcome(o.connection, o.hello));
         } else if (clock.getAsLong() - o.deadlineNanos > 0) {
           i.remove();
           replyStreams.abandon(o.registrationId);
@@ -241,12 +242,12 @@ final class ObjectStreamServerProtocol {
   // ---- handshake
 
   private void hello(
-      ObjectStreamFrameHeader hello, String greeting, OsdPerClientState.Origin origin) {
-    OsdPerClientState known = peers.get(hello.connection());
+      long connection, FrameBody.Hello hello, String greeting, OsdPerClientState.Origin origin) {
+    OsdPerClientState known = peers.get(connection);
     if (known != null) {
       if (known.origin().equals(origin)) {
         known.onReceived(clock.getAsLong());
-        FrameSink.SendResult unused = grant(known, ObjectStreamFrameHeader.Kind.WELCOME, hello);
+        FrameSink.SendResult unused = known.send(welcome(connection, hello));
       }
       return;
     }
@@ -257,7 +258,7 @@ final class ObjectStreamServerProtocol {
       misdirected++;
       return;
     }
-    if (pendingConnections.containsKey(hello.connection())
+    if (pendingConnections.containsKey(connection)
         || !replacesEarlier(OsdPerClientState.ConnectionId.of(hello))) {
       return;
     }
@@ -268,11 +269,11 @@ final class ObjectStreamServerProtocol {
     String channel = lines.getFirst();
     try {
       ClientReplyChannel.check(channel, replyStreams.source(origin));
-      long registrationId = replyStreams.begin(origin, channel, hello.length());
+      long registrationId = replyStreams.begin(origin, channel, hello.replyStream());
       long deadline = clock.getAsLong() + settings.connectTimeout().toNanos();
       pendingConnections.put(
-          hello.connection(),
-          new PendingConnection(hello, channel, origin, registrationId, deadline));
+          connection,
+          new PendingConnection(connection, hello, channel, origin, registrationId, deadline));
     } catch (IllegalArgumentException | IllegalStateException e) {
       refusal = String.valueOf(e.getMessage());
     }
@@ -309,13 +310,14 @@ final class ObjectStreamServerProtocol {
     return true;
   }
 
-  private FrameSink.SendResult grant(
-      OsdPerClientState connectedStreamClient,
-      ObjectStreamFrameHeader.Kind kind,
-      ObjectStreamFrameHeader requestHeader) {
-    return connectedStreamClient.send(
-        ObjectStreamFrameHeader.grant(
-            kind, requestHeader, window, settings.windowRequests(), clock.getAsLong()));
+  private ObjectStreamFrameHeader welcome(long connection, FrameBody.Hello hello) {
+    int version =
+        Math.clamp(hello.newestVersion(), FrameVersion3.NUMBER, ObjectStreamFrameHeader.VERSION);
+    return ObjectStreamFrameHeader.control(version, connection, new FrameBody.Welcome(grant()));
+  }
+
+  private FrameBody.Grant grant() {
+    return new FrameBody.Grant(window, settings.windowRequests(), clock.getAsLong());
   }
 
   // ---- requests and replies
@@ -336,7 +338,7 @@ final class ObjectStreamServerProtocol {
     public Optional<FrameAssembler.PayloadReceiver> begin(
         ObjectStreamFrameHeader frame, int session) {
       OsdPerClientState.Origin origin = new OsdPerClientState.Origin(sameHost, session);
-      if (frame.kind() == ObjectStreamFrameHeader.Kind.HELLO) {
+      if (frame.body() instanceof FrameBody.Hello) {
         return Optional.of(new HelloReceiver(frame, origin));
       }
       OsdPerClientState connectedStreamClient = peers.get(frame.connection());
@@ -344,20 +346,27 @@ final class ObjectStreamServerProtocol {
         return Optional.empty();
       }
       connectedStreamClient.onReceived(clock.getAsLong());
-      switch (frame.kind()) {
-        case READ, SNAPSHOT_READ, WRITE, REWRITE, SHOW, BATCH, CACHE -> {
-          return admit(frame, connectedStreamClient);
+      switch (frame.body()) {
+        case FrameBody.Request request -> {
+          return admit(frame, request, connectedStreamClient);
         }
-        case PING -> {
+        case FrameBody.Ping(long clientClock) -> {
+          FrameBody pong = new FrameBody.Pong(grant(), clientClock);
           // If the stream is full, replies are in flight, and they prove liveness too.
-          if (grant(connectedStreamClient, ObjectStreamFrameHeader.Kind.PONG, frame)
+          if (connectedStreamClient.send(
+                  ObjectStreamFrameHeader.control(frame.version(), frame.connection(), pong))
               == FrameSink.SendResult.GONE) {
             end(frame.connection(), connectedStreamClient);
           }
         }
-        case BYE -> end(frame.connection(), connectedStreamClient);
-        case HELLO, WELCOME, REPLY, BATCH_REPLY, PONG ->
-            LOG.warn("event=unexpected-frame kind={}", frame.kind());
+        case FrameBody.Bye _ -> end(frame.connection(), connectedStreamClient);
+        case FrameBody.Hello _,
+            FrameBody.Welcome _,
+            FrameBody.Success _,
+            FrameBody.UntypedSuccess _,
+            FrameBody.Failure _,
+            FrameBody.Pong _ ->
+            LOG.warn("event=unexpected-frame kind={}", frame.body().getClass().getSimpleName());
       }
       return Optional.empty();
     }
@@ -391,7 +400,9 @@ final class ObjectStreamServerProtocol {
   }
 
   private Optional<FrameAssembler.PayloadReceiver> admit(
-      ObjectStreamFrameHeader frame, OsdPerClientState connectedStreamClient) {
+      ObjectStreamFrameHeader frame,
+      FrameBody.Request body,
+      OsdPerClientState connectedStreamClient) {
     if (!connectedStreamClient.admit(frame)) {
       // The request is outside the window, so its reply cannot be queued.
       if (connectedStreamClient.send(busy(frame)) != FrameSink.SendResult.DONE) {
@@ -408,9 +419,9 @@ final class ObjectStreamServerProtocol {
     }
     InFlightOsdRequest request =
         new InFlightOsdRequest(
-            frame.toRequest(),
+            body.request(),
             payload.get(),
-            frame.stamp(),
+            body.startDeadline(),
             clock,
             rules,
             new StreamReplySink(
@@ -418,11 +429,11 @@ final class ObjectStreamServerProtocol {
                 frame,
                 replyStreams.untrustedClient(connectedStreamClient.origin())));
     connectedStreamClient.track(request);
-    return Optional.of(new RequestReceiver(request, frame.kind()));
+    return Optional.of(new RequestReceiver(request));
   }
 
   private static ObjectStreamFrameHeader busy(ObjectStreamFrameHeader request) {
-    return ObjectStreamFrameHeader.reply(request, Errno.EBUSY.code(), MemorySegment.NULL);
+    return request.failure(Errno.EBUSY, MemorySegment.NULL);
   }
 
   private void reply(
@@ -469,7 +480,11 @@ final class ObjectStreamServerProtocol {
 
     @Override
     public void complete() {
-      hello(frame, ObjectStreamFrameHeader.text(greeting), origin);
+      hello(
+          frame.connection(),
+          (FrameBody.Hello) frame.body(),
+          ObjectStreamFrameHeader.text(greeting),
+          origin);
     }
 
     @Override
@@ -481,11 +496,9 @@ final class ObjectStreamServerProtocol {
   /** Receives a request's payload. Dropping the connection cancels it. */
   private final class RequestReceiver implements FrameAssembler.PayloadReceiver {
     private final InFlightOsdRequest request;
-    private final ObjectStreamFrameHeader.Kind kind;
 
-    RequestReceiver(InFlightOsdRequest request, ObjectStreamFrameHeader.Kind kind) {
+    RequestReceiver(InFlightOsdRequest request) {
       this.request = request;
-      this.kind = kind;
     }
 
     @Override
@@ -506,7 +519,7 @@ final class ObjectStreamServerProtocol {
     /** Makes the client retry: the header was valid, and nothing has been executed. */
     @Override
     public void damaged(String reason) {
-      malformed = kind + " of file " + request.request().file() + ": " + reason;
+      malformed = request.request().kind() + " of file " + request.request().file() + ": " + reason;
       request.failed(Errno.EBUSY, "the request was corrupted in transit: " + reason);
     }
   }
@@ -532,24 +545,16 @@ final class ObjectStreamServerProtocol {
     }
 
     @Override
-    public void ok(
-        InFlightOsdRequest request,
-        MemorySegment bytes,
-        long incarnation,
-        long end,
-        long sequence) {
+    public void ok(InFlightOsdRequest request, MemorySegment bytes, ObjectIoResult result) {
       connectedStreamClient.answered(request);
-      reply(
-          connectedStreamClient,
-          ObjectStreamFrameHeader.reply(frame, incarnation, end, sequence, bytes),
-          bytes);
+      reply(connectedStreamClient, frame.success(result, bytes), bytes);
     }
 
     @Override
     public void failed(InFlightOsdRequest request, Errno errno, String detail) {
       connectedStreamClient.answered(request);
       MemorySegment text = ObjectStreamFrameHeader.text(detail);
-      reply(connectedStreamClient, ObjectStreamFrameHeader.failure(frame, errno, text), text);
+      reply(connectedStreamClient, frame.failure(errno, text), text);
     }
   }
 }

@@ -61,6 +61,7 @@ final class OsdFlowControlWindow {
   private final Map<Long, AbandonedRequest> abandoned = new HashMap<>();
   private final Deque<PendingClientObjectRequest> queued = new ArrayDeque<>();
   private @Nullable FrameSink out;
+  private int frameVersion = ObjectStreamFrameHeader.VERSION;
   private long nextCorrelation;
   private int bytesInFlight;
   private int windowBytes;
@@ -84,6 +85,15 @@ final class OsdFlowControlWindow {
     this.requestTimeoutNanos = settings.requestTimeout().toNanos();
     this.sendTimeoutNanos = settings.sendTimeout().toNanos();
     this.usedNanos = now;
+  }
+
+  /** Sets the version that the OSD has chosen. */
+  synchronized void useFrameVersion(int version) {
+    frameVersion = version;
+  }
+
+  synchronized ObjectStreamFrameHeader control(FrameBody body) {
+    return ObjectStreamFrameHeader.control(frameVersion, connection, body);
   }
 
   /** Applies a new or changed window, and sends the requests that now fit. */
@@ -186,7 +196,9 @@ final class OsdFlowControlWindow {
     long startDeadline = p.deadlineNanos - Math.min(requestTimeoutNanos, p.timeoutNanos() / 4);
     FrameSink.SendResult sendResult;
     try {
-      sendResult = to.trySend(connection, correlation, osdClock.toRemoteTime(startDeadline), p);
+      sendResult =
+          to.trySend(
+              frameVersion, connection, correlation, osdClock.toRemoteTime(startDeadline), p);
     } catch (RuntimeException e) {
       // The caller has closed the memory or confined it to a thread. Only this request fails.
       if (inFlight.remove(correlation) != null) {

@@ -26,8 +26,8 @@ final class OsdPerClientState {
    * @param number increases with each connection
    */
   record ConnectionId(long client, long number) {
-    static ConnectionId of(ObjectStreamFrameHeader hello) {
-      return new ConnectionId(hello.correlation(), hello.stamp());
+    static ConnectionId of(FrameBody.Hello hello) {
+      return new ConnectionId(hello.client(), hello.number());
     }
 
     boolean isReplacedBy(ConnectionId other) {
@@ -87,7 +87,7 @@ final class OsdPerClientState {
    */
   boolean admit(ObjectStreamFrameHeader request) {
     int r = requests.incrementAndGet();
-    int b = bytes.addAndGet(request.length());
+    int b = bytes.addAndGet(request.body().creditBytes());
     if (r > settings.windowRequests() || b > settings.windowBytes()) {
       release(request);
       return false;
@@ -97,12 +97,12 @@ final class OsdPerClientState {
 
   private void count(ObjectStreamFrameHeader request) {
     requests.incrementAndGet();
-    bytes.addAndGet(request.length());
+    bytes.addAndGet(request.body().creditBytes());
   }
 
   private void release(ObjectStreamFrameHeader request) {
     requests.decrementAndGet();
-    bytes.addAndGet(-request.length());
+    bytes.addAndGet(-request.body().creditBytes());
   }
 
   /** Registers a request, so that closing the connection drops it. */
@@ -166,7 +166,7 @@ final class OsdPerClientState {
     if (buffer.isPresent()) {
       MemorySegment.copy(payload, 0, copy.segment(), 0, payload.byteSize());
     } else {
-      kept = ObjectStreamFrameHeader.reply(frame, Errno.EBUSY.code(), MemorySegment.NULL);
+      kept = frame.failure(Errno.EBUSY, MemorySegment.NULL);
     }
     synchronized (waiting) {
       if (lost) {

@@ -23,8 +23,7 @@ final class PendingClientObjectRequest {
     this.request = request;
     this.memory = memory;
     this.timeout = timeout;
-    ObjectStreamFrameHeader.checkRange(
-        request.object(), request.offsetInObject(), request.lengthBytes());
+    request.extent().check();
     if (memory.byteSize() != request.lengthBytes()) {
       throw new IllegalArgumentException(
           "a request of " + request.lengthBytes() + " bytes has a buffer of a different size");
@@ -54,16 +53,6 @@ final class PendingClientObjectRequest {
       case WRITE, PUNCH, SHOW -> MemorySegment.NULL;
       case BATCH, CACHE -> memory.asSlice(0, Math.min(replyBytes, memory.byteSize()));
     };
-  }
-
-  /**
-   * The value for {@link ObjectIoResult#bytes}: of a batch or a cache request, the length of its
-   * reply.
-   */
-  int transferred(long replyBytes) {
-    return request.kind() == ObjectRequest.Kind.BATCH || request.kind() == ObjectRequest.Kind.CACHE
-        ? (int) replyBytes
-        : bytes();
   }
 
   long timeoutNanos() {

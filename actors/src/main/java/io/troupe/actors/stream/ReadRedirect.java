@@ -26,7 +26,8 @@ import java.util.concurrent.CompletionStage;
  * @param load the master's read load; a member with a higher load should refuse
  * @param reply the result to return with the data
  */
-public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<BlockRun> runs) {
+public record ReadRedirect(
+    NodeId member, long load, ObjectIoResult.Read reply, List<BlockRun> runs) {
   /** The block size of segments and checksums. */
   public static final int BLOCK = 4096;
 
@@ -60,11 +61,12 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
   @FunctionalInterface
   public interface SegmentReader {
     /**
-     * Reads a range of a segment, which is addressed as a file.
+     * Reads a range of a segment or of a shard file.
      *
      * @return whether the data arrived; the memory is not written after completion
      */
-    CompletionStage<Boolean> read(FileId segment, long object, int offset, MemorySegment into);
+    CompletionStage<Boolean> read(
+        ObjectTarget segment, long object, int offset, MemorySegment into);
   }
 
   /** Returns the file id under which members read and write each other's copies of a segment. */
@@ -90,7 +92,7 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
     for (BlockRead p : pieces(memory, whole, last)) {
       CompletionStage<Boolean> one =
           from.read(
-              segment(set, p.segment),
+              ObjectTarget.ofSegmentId(set, p.segment),
               (long) p.firstBlock * BLOCK / PART,
               (int) ((long) p.firstBlock * BLOCK % PART),
               p.into);
@@ -153,7 +155,8 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
     ByteBuffer out = ByteBuffer.allocate(ObjectStreamFrameHeader.MAX_TEXT / 2);
     out.putLong(member.uuid().getMostSignificantBits());
     out.putLong(member.uuid().getLeastSignificantBits());
-    out.putLong(load).putLong(reply.incarnation()).putLong(reply.end()).putLong(reply.sequence());
+    out.putLong(load).putLong(reply.incarnation()).putLong(reply.truncateEpoch());
+    out.putLong(FrameVersion3.readStatus(reply));
     for (BlockRun r : runs) {
       out.putInt(r.segment).putInt(r.firstBlock).putShort((short) r.checksums.length);
       for (int checksum : r.checksums) {
@@ -174,7 +177,8 @@ public record ReadRedirect(NodeId member, long load, ObjectIoResult reply, List<
       ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(detail));
       NodeId member = new NodeId(new UUID(in.getLong(), in.getLong()));
       long load = in.getLong();
-      ObjectIoResult reply = new ObjectIoResult(length, in.getLong(), in.getLong(), in.getLong());
+      ObjectIoResult.Read reply =
+          FrameVersion3.readResult(length, in.getLong(), (int) in.getLong(), in.getLong());
       List<BlockRun> runs = new ArrayList<>();
       int blocks = 0;
       while (in.hasRemaining()) {

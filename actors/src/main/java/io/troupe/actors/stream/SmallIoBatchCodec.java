@@ -22,13 +22,12 @@ import java.util.function.Consumer;
  * </pre>
  *
  * <p>The kind is 0 for a read, 1 for a write, and 2 for a read of a snapshot, whose number replaces
- * the truncate epoch.
+ * the truncate epoch. A read has its {@link FrameVersion3#readStatus} in place of a sequence
+ * number.
  *
  * <p>The OSD either serves a member or declines it. A reply carries no error codes: the client
  * sends a declined member again as a request of its own, and that request reports the error. A
  * served write is on stable storage.
- *
- * <p>Batches are sent only in clusters that have reached {@code Protocol.BULK_TRANSFERS}.
  */
 public final class SmallIoBatchCodec {
   /** Above this size the bytes cost more than the request that carries them. */
@@ -62,8 +61,13 @@ public final class SmallIoBatchCodec {
    *
    * @param bytes the data read; empty for a write
    */
-  public record MemberResult(
-      long incarnation, long sequence, int truncateEpoch, MemorySegment bytes) {}
+  public record MemberResult(ObjectIoResult result, MemorySegment bytes) {
+    /** Returns the reply for a write. It has no length, which the client knows. */
+    public static MemberResult written(long incarnation, long sequence) {
+      return new MemberResult(
+          new ObjectIoResult.Written(0, incarnation, sequence, true), MemorySegment.NULL);
+    }
+  }
 
   private final List<Member> members = new ArrayList<>();
   private int requestBytes = HEAD_BYTES;
@@ -71,17 +75,16 @@ public final class SmallIoBatchCodec {
 
   /** Whether a request can be a member of a batch. */
   public static boolean accepts(ObjectRequest r) {
-    return (r.kind() == ObjectRequest.Kind.READ || r.kind() == ObjectRequest.Kind.WRITE)
+    return (r instanceof ObjectRequest.Read
+            || r instanceof ObjectRequest.Write
+            || (r instanceof ObjectRequest.SyncedWrite w && w.mtime().isEmpty()))
+        && (r.target() instanceof ObjectTarget.File || r.target() instanceof ObjectTarget.Snapshot)
         && r.object() == 0
         && r.offsetInObject() == 0
         && r.lengthBytes() > 0
         && r.lengthBytes() <= MAX_MEMBER_BYTES
         && r.truncateEpoch() >= 0
-        && r.viewVersion() >= 0
-        && r.viewVersion() < ObjectRequest.COPIES
-        && r.append().isEmpty()
-        && r.mtime().isEmpty()
-        && r.rewrite().isEmpty();
+        && r.viewVersion() >= 0;
   }
 
   /**
@@ -111,9 +114,9 @@ public final class SmallIoBatchCodec {
    * Returns the request that carries the batch. Its length is the larger of the two payload sizes.
    */
   public ObjectRequest request() {
-    FileId root = new FileId(members.getFirst().request().file().volume(), FileId.ROOT_INODE);
-    return new ObjectRequest(
-        ObjectRequest.Kind.BATCH, root, 0, 0, Math.max(requestBytes, replyBytes), 0, 0);
+    return new ObjectRequest.Batch(
+        new ObjectTarget.Volume(members.getFirst().request().file().volume(), 0),
+        ObjectExtent.ofLength(Math.max(requestBytes, replyBytes)));
   }
 
   /** The memory for {@link #request}. It starts with the members; the reply overwrites them. */
@@ -154,16 +157,13 @@ public final class SmallIoBatchCodec {
       byte kind = in.get();
       require(kind >= READ && kind <= SNAPSHOT_READ, "unknown kind of request");
       boolean isWrite = kind == WRITE;
+      FileId file = new FileId(carrier.file().volume(), in.getLong());
+      ObjectExtent extent = ObjectExtent.ofLength(in.getInt());
       ObjectRequest r =
-          new ObjectRequest(
-                  isWrite ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.READ,
-                  new FileId(carrier.file().volume(), in.getLong()),
-                  0,
-                  0,
-                  in.getInt(),
-                  in.getInt(),
-                  in.getInt())
-              .of(carrier.set());
+          ObjectRequest.of(
+              isWrite ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.READ,
+              new ObjectTarget.File(file, carrier.target().set(), in.getInt(), in.getInt()),
+              extent);
       require(accepts(r), "a request that cannot be batched");
       MemorySegment bytes = take(in, payload, isWrite ? r.lengthBytes() : 0);
       require(
@@ -182,9 +182,17 @@ public final class SmallIoBatchCodec {
         outcomes.stream().flatMap(Optional::stream).mapToLong(s -> s.bytes.byteSize()).sum();
     ByteBuffer out = allocate(Math.toIntExact((long) outcomes.size() * ENTRY_BYTES + read));
     for (Optional<MemberResult> outcome : outcomes) {
-      MemberResult s = outcome.orElseGet(() -> new MemberResult(0, 0, 0, MemorySegment.NULL));
-      out.put((byte) (outcome.isPresent() ? 1 : 0));
-      out.putLong(s.incarnation).putLong(s.sequence).putInt(s.truncateEpoch);
+      if (outcome.isEmpty()) {
+        out.position(out.position() + ENTRY_BYTES);
+        continue;
+      }
+      MemberResult s = outcome.get();
+      out.put((byte) 1).putLong(s.result.incarnation());
+      if (s.result instanceof ObjectIoResult.Read r) {
+        out.putLong(FrameVersion3.readStatus(r)).putInt(r.truncateEpoch());
+      } else {
+        out.putLong(s.result.sequence()).putInt(0);
+      }
       out.put(s.bytes.asByteBuffer());
     }
     return MemorySegment.ofBuffer(out.clear());
@@ -225,8 +233,9 @@ public final class SmallIoBatchCodec {
       results.add(
           isServed
               ? Optional.of(
-                  new ObjectIoResult(
-                      length, incarnation, m.isWrite() ? ObjectIoResult.SYNCED : epoch, sequence))
+                  m.isWrite()
+                      ? new ObjectIoResult.Written(length, incarnation, sequence, true)
+                      : FrameVersion3.readResult(length, incarnation, epoch, sequence))
               : Optional.empty());
     }
     require(!in.hasRemaining(), "trailing bytes");

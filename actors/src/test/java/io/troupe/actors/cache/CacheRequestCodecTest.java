@@ -6,7 +6,9 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.util.Collections;
 import java.util.List;
@@ -20,8 +22,10 @@ final class CacheRequestCodecTest {
   private static final List<CacheRequest.Item> ITEMS =
       Collections.nCopies(VersionList.PAGE_OBJECTS, new CacheRequest.Item(9, VERSION));
   private static final ObjectRequest CARRIER =
-      new ObjectRequest(
-          ObjectRequest.Kind.CACHE, new FileId(new VolumeId(new UUID(1, 2)), 7), 0, 0, 8192, 0, 1);
+      ObjectRequest.of(
+          ObjectRequest.Kind.CACHE,
+          ObjectTarget.live(new FileId(new VolumeId(new UUID(1, 2)), 7), 0, 1),
+          new ObjectExtent(0, 0, 8192));
 
   private static Stream<CacheRequest> valid() {
     return Stream.of(
@@ -57,7 +61,7 @@ final class CacheRequestCodecTest {
                 new CacheRequest.Fetch(new ObjectVersion(1, 1, 12_288)),
                 new CacheRequest.Read(STORE, VERSION, 2, 8191),
                 new CacheRequest.Read(STORE, VERSION, -1, 1),
-                new CacheRequest.Read(OsdId.ofSet(ObjectRequest.CACHE_SET), VERSION, 0, 1),
+                new CacheRequest.Read(OsdId.ofSet(ObjectTarget.MAX_SET + 1), VERSION, 0, 1),
                 new CacheRequest.Load(STORE, 0, List.of(new CacheRequest.Item(-1, VERSION)))))
         .allMatch(
             request ->

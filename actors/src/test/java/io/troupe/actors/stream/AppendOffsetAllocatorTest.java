@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +19,8 @@ final class AppendOffsetAllocatorTest {
     ObjectRequest.Append a = new ObjectRequest.Append(writer, number, 0, length, SIZE);
     long place =
         tail.append(
-            new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, at, length, 0, 1, Optional.of(a)),
+            new ObjectRequest.AppendingWrite(
+                ObjectTarget.live(FILE, 0, 1), new ObjectExtent(0, at, length), a),
             a,
             new AppendOffsetAllocator.Target<RuntimeException>() {
               @Override

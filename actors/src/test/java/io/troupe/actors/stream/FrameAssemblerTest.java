@@ -67,20 +67,15 @@ final class FrameAssemblerTest {
   }
 
   private static ObjectStreamFrameHeader write(byte[] payload) {
-    return new ObjectStreamFrameHeader(
-        ObjectStreamFrameHeader.Kind.WRITE,
-        0,
-        1,
+    return ObjectStreamFrameHeader.of(
+        ObjectStreamFrameHeader.VERSION,
         2,
-        FILE,
-        0,
-        0,
-        payload.length,
-        0,
-        0,
-        payload.length,
-        ObjectStreamFrameHeader.checksum(MemorySegment.ofArray(payload)),
-        0);
+        1,
+        new FrameBody.Request(
+            0,
+            new ObjectRequest.Write(
+                ObjectTarget.live(FILE, 0, 0), ObjectExtent.ofLength(payload.length))),
+        MemorySegment.ofArray(payload));
   }
 
   private static List<MessageFragmenter.Fragment> message(byte[] payload, int size, int session) {

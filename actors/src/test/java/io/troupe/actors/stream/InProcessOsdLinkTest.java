@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
@@ -78,7 +79,8 @@ final class InProcessOsdLinkTest {
   private CompletionStage<Result<ObjectIoResult>> write(MemorySegment bytes, Duration timeout) {
     return client.transfer(
         server.endpoint(),
-        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, (int) bytes.byteSize(), 0, 1),
+        new ObjectRequest.Write(
+            ObjectTarget.live(FILE, 0, 1), new ObjectExtent(1, 0, (int) bytes.byteSize())),
         bytes,
         timeout);
   }
@@ -90,7 +92,10 @@ final class InProcessOsdLinkTest {
   private CompletionStage<Result<ObjectIoResult>> read(MemorySegment to, Duration timeout) {
     return client.transfer(
         server.endpoint(),
-        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, (int) to.byteSize(), 0, 1),
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ,
+            ObjectTarget.live(FILE, 0, 1),
+            new ObjectExtent(1, 0, (int) to.byteSize())),
         to,
         timeout);
   }
@@ -121,7 +126,7 @@ final class InProcessOsdLinkTest {
     assertThat(t.thread()).isSameAs(Thread.currentThread());
     assertThat(t.bytes()).containsExactly(1, 2, 3);
     t.ok();
-    assertThat(get(written)).isEqualTo(Result.ok(new ObjectIoResult(3, INCARNATION, 0, 0)));
+    assertThat(get(written)).isEqualTo(Result.ok(new ObjectIoResult.Transferred(3, INCARNATION)));
   }
 
   @Test
@@ -129,7 +134,8 @@ final class InProcessOsdLinkTest {
     ObjectStreamSettings elsewhere =
         ObjectStreamSettingsFixture.of("directory = \"" + other + "\"");
     try (ObjectStreamClient neighbour = ObjectStreamClient.startWithInProcessLinks(elsewhere)) {
-      ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
+      ObjectRequest one =
+          new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(1, 0, 1));
       CompletionStage<Result<ObjectIoResult>> written =
           neighbour.transfer(server.endpoint(), one, bytes(1));
 
@@ -143,10 +149,14 @@ final class InProcessOsdLinkTest {
   /** See {@link ObjectIoResult}. */
   private long sequenceOfWriteTo(int set) throws Exception {
     MemorySegment bytes = bytes(1);
-    ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
+    ObjectRequest one =
+        new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(1, 0, 1));
     CompletionStage<Result<ObjectIoResult>> written =
-        client.transfer(server.endpoint(), one.of(set), bytes, LONG_TIMEOUT);
-    received.remove().responder().ok(MemorySegment.NULL, INCARNATION, 9);
+        client.transfer(server.endpoint(), one.inSet(set), bytes, LONG_TIMEOUT);
+    received
+        .remove()
+        .responder()
+        .ok(MemorySegment.NULL, new ObjectIoResult.Written(1, INCARNATION, 9, false));
     return get(written).orThrow().sequence();
   }
 
@@ -163,7 +173,7 @@ final class InProcessOsdLinkTest {
 
     received.remove().ok((byte) 8, (byte) 9);
 
-    assertThat(get(got)).isEqualTo(Result.ok(new ObjectIoResult(2, INCARNATION, 0, 0)));
+    assertThat(get(got)).isEqualTo(Result.ok(new ObjectIoResult.Transferred(2, INCARNATION)));
     assertThat(to.toArray(ValueLayout.JAVA_BYTE)).containsExactly(8, 9);
   }
 
@@ -189,7 +199,7 @@ final class InProcessOsdLinkTest {
 
     for (int i = 0; i < 3 * WINDOW_REQUESTS; i++) {
       assertThat(get(write(bytes(i))))
-          .isEqualTo(Result.ok(new ObjectIoResult(1, INCARNATION, 0, 0)));
+          .isEqualTo(Result.ok(new ObjectIoResult.Transferred(1, INCARNATION)));
     }
   }
 
@@ -354,7 +364,9 @@ final class InProcessOsdLinkTest {
     assertFailed(
         get(
             client.transfer(
-                old, new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1), bytes(2))),
+                old,
+                new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(1, 0, 1)),
+                bytes(2))),
         Errno.ETIMEDOUT);
     assertThat(received).isEmpty();
 
@@ -362,5 +374,18 @@ final class InProcessOsdLinkTest {
     var again = write(bytes(3));
     received.remove().ok();
     assertThat(get(again)).isInstanceOf(Result.Ok.class);
+  }
+
+  @Test
+  void aReadKeepsItsFirstUnwrittenByte() throws Exception {
+    var got = read(bytes(1, 2), LONG_TIMEOUT);
+
+    received
+        .remove()
+        .responder()
+        .ok(bytes(8, 0), new ObjectIoResult.Read(2, INCARNATION, 3, true, OptionalInt.of(1)));
+
+    assertThat(get(got).orThrow())
+        .isEqualTo(new ObjectIoResult.Read(2, INCARNATION, 3, false, OptionalInt.of(1)));
   }
 }

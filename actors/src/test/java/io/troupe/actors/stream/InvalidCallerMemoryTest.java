@@ -56,7 +56,8 @@ final class InvalidCallerMemoryTest {
       ObjectStreamClient client, ObjectRequest.Kind kind, MemorySegment memory) {
     return client.transfer(
         server.endpoint(),
-        new ObjectRequest(kind, FILE, 1, 0, (int) memory.byteSize(), 0, 1),
+        ObjectRequest.of(
+            kind, ObjectTarget.live(FILE, 0, 1), new ObjectExtent(1, 0, (int) memory.byteSize())),
         memory);
   }
 

@@ -32,7 +32,7 @@ final class KilledServerTest {
       ObjectStreamClient client, StreamEndpoint osd, long object) {
     MemorySegment data = MemorySegment.ofArray(new byte[10_000]);
     ObjectRequest request =
-        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, object, 0, 10_000, 0, 1);
+        new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(object, 0, 10_000));
     return client.transfer(osd, request, data).toCompletableFuture();
   }
 
@@ -44,7 +44,7 @@ final class KilledServerTest {
         StreamServerProcess other = StreamServerProcess.start()) {
       StreamEndpoint osd = server.endpoint(sameHost);
       assertThat(write(client, osd, 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L, 0, 0)));
+          .isEqualTo(Result.ok(new ObjectIoResult.Transferred(10_000, 0x1234_5678_9abc_def0L)));
       List<CompletableFuture<Result<ObjectIoResult>>> underWay = new ArrayList<>();
       // More than the window, so that some are queued.
       for (int i = 0; i < 100; i++) {
@@ -63,7 +63,7 @@ final class KilledServerTest {
       // A connection to the dead server's leftovers fails within the connect timeout.
       assertThat(write(client, osd, 1).get(7, TimeUnit.SECONDS)).isInstanceOf(Result.Failed.class);
       assertThat(write(client, other.endpoint(sameHost), 1).get(5, TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new ObjectIoResult(10_000, 0x1234_5678_9abc_def0L, 0, 0)));
+          .isEqualTo(Result.ok(new ObjectIoResult.Transferred(10_000, 0x1234_5678_9abc_def0L)));
     }
   }
 

@@ -96,14 +96,12 @@ final class MisbehavingStreamClientTest {
   private void hello(long id, String channel) {
     MemorySegment text =
         ObjectStreamFrameHeader.greeting(channel, server.endpoint().driverDirectory());
-    send(
-        ObjectStreamFrameHeader.control(ObjectStreamFrameHeader.Kind.HELLO, id, REPLIES, 0, text),
-        text);
+    send(ObjectStreamFrameHeader.hello(id, 0, 0, REPLIES, text), text);
   }
 
-  private boolean hasReceived(ObjectStreamFrameHeader.Kind kind) {
+  private boolean hasReceived(Class<? extends FrameBody> type) {
     replies.poll(frameAssembler, 10);
-    return received.stream().anyMatch(f -> f.kind() == kind);
+    return received.stream().anyMatch(f -> type.isInstance(f.body()));
   }
 
   private void connect() {
@@ -114,7 +112,7 @@ final class MisbehavingStreamClientTest {
     until(
         () -> {
           hello(id, "aeron:ipc");
-          return hasReceived(ObjectStreamFrameHeader.Kind.WELCOME);
+          return hasReceived(FrameBody.Welcome.class);
         });
   }
 
@@ -127,11 +125,16 @@ final class MisbehavingStreamClientTest {
   }
 
   private static ObjectStreamFrameHeader read(long connection, int bytes, long correlation) {
-    return ObjectStreamFrameHeader.request(
+    return ObjectStreamFrameHeader.of(
+        FrameVersion3.NUMBER,
         connection,
         correlation,
-        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, bytes, 0, 0),
-        later(),
+        new FrameBody.Request(
+            later(),
+            ObjectRequest.of(
+                ObjectRequest.Kind.READ,
+                ObjectTarget.live(FILE, 0, 0),
+                new ObjectExtent(0, 0, bytes))),
         MemorySegment.NULL);
   }
 
@@ -141,11 +144,15 @@ final class MisbehavingStreamClientTest {
           sound
               .transfer(
                   server.endpoint(),
-                  new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0),
+                  ObjectRequest.of(
+                      ObjectRequest.Kind.READ,
+                      ObjectTarget.live(FILE, 0, 0),
+                      new ObjectExtent(0, 0, 100)),
                   MemorySegment.ofArray(new byte[100]))
               .toCompletableFuture()
               .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
-      assertThat(r).isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L, 0, 0)));
+      assertThat(r)
+          .isEqualTo(Result.ok(new ObjectIoResult.Transferred(100, 0x1234_5678_9abc_def0L)));
     }
   }
 
@@ -158,7 +165,7 @@ final class MisbehavingStreamClientTest {
       UnsafeBuffer b = new UnsafeBuffer(new byte[ObjectStreamFrameHeader.BYTES]);
       read(id, 100, 1).encode(b);
       b.putByte(flaws[i][0], (byte) flaws[i][1]);
-      ObjectStreamFrameHeader.putChecksum(b);
+      TestFrames.putChecksum(b);
 
       until(() -> publication.offer(b, 0, ObjectStreamFrameHeader.BYTES) > 0);
 
@@ -178,23 +185,26 @@ final class MisbehavingStreamClientTest {
     connect();
     MemorySegment payload = MemorySegment.ofArray(new byte[100]);
     ObjectStreamFrameHeader f =
-        ObjectStreamFrameHeader.request(
+        ObjectStreamFrameHeader.of(
+            FrameVersion3.NUMBER,
             ID,
             3,
-            new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 100, 0, 0),
-            later(),
+            new FrameBody.Request(
+                later(),
+                new ObjectRequest.Write(
+                    ObjectTarget.live(FILE, 0, 0), new ObjectExtent(0, 0, 100))),
             payload);
     UnsafeBuffer b = new UnsafeBuffer(new byte[ObjectStreamFrameHeader.BYTES + 100]);
     f.encode(b);
     b.putInt(76, f.payloadChecksum() ^ 1, ByteOrder.LITTLE_ENDIAN);
-    ObjectStreamFrameHeader.putChecksum(b);
+    TestFrames.putChecksum(b);
 
     // Exceed the window size to show that each request releases its credit.
     for (int i = 0; i < 20; i++) {
       received.clear();
       until(() -> publication.offer(b, 0, b.capacity()) > 0);
-      until(() -> hasReceived(ObjectStreamFrameHeader.Kind.REPLY));
-      assertThat(received.getLast().errno()).isEqualTo(Errno.EBUSY.code());
+      until(() -> hasReceived(FrameBody.Failure.class));
+      assertThat(received.getLast().body()).isEqualTo(new FrameBody.Failure(100, Errno.EBUSY));
     }
     assertServesOthers();
   }
@@ -214,7 +224,7 @@ final class MisbehavingStreamClientTest {
       hello(ID, channel);
 
       assertServesOthers();
-      assertThat(hasReceived(ObjectStreamFrameHeader.Kind.WELCOME)).isFalse();
+      assertThat(hasReceived(FrameBody.Welcome.class)).isFalse();
     }
   }
 
@@ -222,13 +232,12 @@ final class MisbehavingStreamClientTest {
   void refusesHelloForOtherIncarnation() throws Exception {
     MemorySegment meant =
         ObjectStreamFrameHeader.greeting("aeron:ipc", "/dev/shm/troupe-aeron-1-of-before");
-    ObjectStreamFrameHeader hello =
-        ObjectStreamFrameHeader.control(ObjectStreamFrameHeader.Kind.HELLO, ID, REPLIES, 0, meant);
+    ObjectStreamFrameHeader hello = ObjectStreamFrameHeader.hello(ID, 0, 0, REPLIES, meant);
     send(hello, meant);
     send(hello, meant);
 
     assertServesOthers();
-    assertThat(hasReceived(ObjectStreamFrameHeader.Kind.WELCOME)).isFalse();
+    assertThat(hasReceived(FrameBody.Welcome.class)).isFalse();
   }
 
   @Test
@@ -239,11 +248,8 @@ final class MisbehavingStreamClientTest {
 
     until(
         () -> {
-          send(
-              ObjectStreamFrameHeader.control(
-                  ObjectStreamFrameHeader.Kind.HELLO, ID, REPLIES, 0, text),
-              text);
-          return hasReceived(ObjectStreamFrameHeader.Kind.WELCOME);
+          send(ObjectStreamFrameHeader.hello(ID, 0, 0, REPLIES, text), text);
+          return hasReceived(FrameBody.Welcome.class);
         });
   }
 
@@ -256,8 +262,7 @@ final class MisbehavingStreamClientTest {
       until(
           () -> {
             send(ObjectStreamFrameHeader.hello(id, 5, id, REPLIES, channel), channel);
-            return hasReceived(ObjectStreamFrameHeader.Kind.WELCOME)
-                && received.getLast().connection() == id;
+            return hasReceived(FrameBody.Welcome.class) && received.getLast().connection() == id;
           });
     }
     received.clear();
@@ -267,8 +272,8 @@ final class MisbehavingStreamClientTest {
     send(read(ID + 1, 100, 8), MemorySegment.NULL);
     send(read(ID + 2, 100, 9), MemorySegment.NULL);
 
-    until(() -> hasReceived(ObjectStreamFrameHeader.Kind.REPLY));
-    assertThat(received).filteredOn(f -> f.kind() == ObjectStreamFrameHeader.Kind.REPLY).hasSize(1);
+    until(() -> hasReceived(FrameBody.UntypedSuccess.class));
+    assertThat(received).filteredOn(f -> f.body().creditBytes() > 0).hasSize(1);
     assertThat(received.getLast().correlation()).isEqualTo(9);
   }
 
@@ -276,7 +281,9 @@ final class MisbehavingStreamClientTest {
   void moreClientsThanAllowedAreRefusedUntilOthersLeave() throws Exception {
     connect();
     StreamEndpoint osd = server.endpoint();
-    ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 100, 0, 0);
+    ObjectRequest request =
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ, ObjectTarget.live(FILE, 0, 0), new ObjectExtent(0, 0, 100));
     MemorySegment memory = MemorySegment.ofArray(new byte[100]);
     try (ObjectStreamClient second = ObjectStreamClient.start(SETTINGS);
         ObjectStreamClient third = ObjectStreamClient.start(SHORT_TIMEOUTS)) {
@@ -285,7 +292,7 @@ final class MisbehavingStreamClientTest {
                   .transfer(osd, request, memory)
                   .toCompletableFuture()
                   .get(LIMIT.toSeconds(), TimeUnit.SECONDS))
-          .isEqualTo(Result.ok(new ObjectIoResult(100, 0x1234_5678_9abc_def0L, 0, 0)));
+          .isEqualTo(Result.ok(new ObjectIoResult.Transferred(100, 0x1234_5678_9abc_def0L)));
       assertThat(
               third
                   .transfer(osd, request, memory)
@@ -294,8 +301,7 @@ final class MisbehavingStreamClientTest {
           .isInstanceOf(Result.Failed.class);
 
       ObjectStreamFrameHeader bye =
-          ObjectStreamFrameHeader.control(
-              ObjectStreamFrameHeader.Kind.BYE, ID, 0, 0, MemorySegment.NULL);
+          ObjectStreamFrameHeader.control(ObjectStreamFrameHeader.VERSION, ID, new FrameBody.Bye());
       send(bye, MemorySegment.NULL);
 
       until(
@@ -319,8 +325,7 @@ final class MisbehavingStreamClientTest {
     replies.close();
 
     ObjectStreamFrameHeader ping =
-        ObjectStreamFrameHeader.control(
-            ObjectStreamFrameHeader.Kind.PING, ID, 0, 0, MemorySegment.NULL);
+        ObjectStreamFrameHeader.control(ObjectStreamFrameHeader.VERSION, ID, new FrameBody.Ping(0));
     until(
         () -> {
           send(ping, MemorySegment.NULL);

@@ -1,5 +1,12 @@
 package io.troupe.actors.stream;
 
+import static io.troupe.actors.stream.TestFrames.AT;
+import static io.troupe.actors.stream.TestFrames.FILE;
+import static io.troupe.actors.stream.TestFrames.LIVE;
+import static io.troupe.actors.stream.TestFrames.decode;
+import static io.troupe.actors.stream.TestFrames.encode;
+import static io.troupe.actors.stream.TestFrames.frame;
+import static io.troupe.actors.stream.TestFrames.received;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -7,13 +14,26 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
-import java.lang.foreign.MemorySegment;
+import io.troupe.actors.stream.ObjectRequest.AppendingWrite;
+import io.troupe.actors.stream.ObjectRequest.Batch;
+import io.troupe.actors.stream.ObjectRequest.CacheCall;
+import io.troupe.actors.stream.ObjectRequest.CopyVersions;
+import io.troupe.actors.stream.ObjectRequest.MarkLost;
+import io.troupe.actors.stream.ObjectRequest.PresentCapability;
+import io.troupe.actors.stream.ObjectRequest.Punch;
+import io.troupe.actors.stream.ObjectRequest.Read;
+import io.troupe.actors.stream.ObjectRequest.Replay;
+import io.troupe.actors.stream.ObjectRequest.SyncedWrite;
+import io.troupe.actors.stream.ObjectRequest.Write;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Random;
 import java.util.UUID;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -24,222 +44,121 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ObjectStreamFrameHeaderTest {
-  private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 4)), 5);
-  private static final int KIND = 1;
-  private static final int ERRNO = 4;
-  private static final int OBJECT = 48;
-  private static final int OFFSET = 56;
-  private static final int LENGTH = 60;
-  private static final int TRUNCATE_EPOCH = 64;
-  private static final int VIEW_VERSION = 68;
-  private static final int PAYLOAD = 72;
+  private static final int MAX = ObjectStreamFrameHeader.MAX_PAYLOAD;
 
   @Provide
   Arbitrary<ObjectStreamFrameHeader> frames() {
-    Arbitrary<int[]> ranges =
-        Arbitraries.integers()
-            .between(1, ObjectStreamFrameHeader.MAX_PAYLOAD)
-            .flatMap(
-                length ->
-                    Arbitraries.integers()
-                        .between(0, ObjectStreamFrameHeader.MAX_PAYLOAD - length)
-                        .map(offset -> new int[] {offset, length}));
-    Arbitrary<FileId> files =
-        Combinators.combine(Arbitraries.longs(), Arbitraries.longs(), Arbitraries.longs())
-            .as((a, b, inode) -> new FileId(new VolumeId(new UUID(a, b)), inode));
-    Arbitrary<ObjectStreamFrameHeader> requests =
-        Combinators.combine(
-                Arbitraries.of(
-                    ObjectStreamFrameHeader.Kind.READ,
-                    ObjectStreamFrameHeader.Kind.WRITE,
-                    ObjectStreamFrameHeader.Kind.REPLY),
-                files,
-                ranges,
-                Arbitraries.longs(),
-                Arbitraries.longs().greaterOrEqual(0),
-                Arbitraries.integers().greaterOrEqual(0),
-                Arbitraries.integers())
-            .as(
-                (kind, file, range, ids, object, version, crc) ->
-                    new ObjectStreamFrameHeader(
-                        kind,
-                        0,
-                        ids,
-                        ~ids,
-                        file,
-                        object,
-                        range[0],
-                        range[1],
-                        version,
-                        version / 2,
-                        kind == ObjectStreamFrameHeader.Kind.READ ? 0 : range[1],
-                        crc,
-                        0));
-    Arbitrary<ObjectStreamFrameHeader> failures =
-        Combinators.combine(
-                ranges,
-                Arbitraries.integers().between(1, 133),
-                Arbitraries.integers().between(0, ObjectStreamFrameHeader.MAX_TEXT))
-            .as(
-                (range, errno, text) ->
-                    new ObjectStreamFrameHeader(
-                        ObjectStreamFrameHeader.Kind.REPLY,
-                        errno,
-                        1,
-                        2,
-                        FILE,
-                        0,
-                        range[0],
-                        range[1],
-                        0,
-                        0,
-                        text,
-                        9,
-                        0));
-    Arbitrary<ObjectStreamFrameHeader> controls =
-        Arbitraries.of(
-            ObjectStreamFrameHeader.control(
-                ObjectStreamFrameHeader.Kind.HELLO,
-                7,
-                10_000,
-                0,
-                ObjectStreamFrameHeader.text("aeron:ipc")),
-            ObjectStreamFrameHeader.control(
-                ObjectStreamFrameHeader.Kind.WELCOME, 7, 6 << 20, 64, MemorySegment.NULL),
-            ObjectStreamFrameHeader.ping(7, 99),
-            ObjectStreamFrameHeader.grant(
-                ObjectStreamFrameHeader.Kind.PONG,
-                ObjectStreamFrameHeader.ping(7, 99),
-                6 << 20,
-                64,
-                100),
-            ObjectStreamFrameHeader.control(
-                ObjectStreamFrameHeader.Kind.BYE, 7, 0, 0, MemorySegment.NULL));
-    Arbitrary<ObjectStreamFrameHeader> appends =
-        Combinators.combine(Arbitraries.longs(), Arbitraries.integers(), ranges)
-            .as(
-                (writer, number, range) ->
-                    ObjectStreamFrameHeader.request(
-                        1,
-                        2,
-                        append(
-                            range, new ObjectRequest.Append(writer, number, 5, 1 << 26, 1 << 20)),
-                        3,
-                        MemorySegment.ofArray(new byte[range[1]])));
-    Arbitrary<ObjectStreamFrameHeader> ends =
-        Combinators.combine(Arbitraries.longs(), Arbitraries.longs())
-            .as(
-                (end, rank) ->
-                    ObjectStreamFrameHeader.reply(write(), 7, end, rank, MemorySegment.NULL));
-    Arbitrary<ObjectStreamFrameHeader> rewrites =
-        Combinators.combine(
-                Arbitraries.longs(),
-                Arbitraries.longs().greaterOrEqual(0),
-                Arbitraries.of(true, false),
-                ranges)
-            .as(
-                (applied, order, appended, range) ->
-                    ObjectStreamFrameHeader.request(
-                        1,
-                        2,
-                        new ObjectRequest(
-                                ObjectRequest.Kind.WRITE, FILE, 3, range[0], range[1], 4, 5)
-                            .again(new ObjectRequest.Rewrite(applied, order, appended)),
-                        3,
-                        MemorySegment.ofArray(new byte[range[1]])));
-    return Arbitraries.oneOf(requests, failures, controls, appends, ends, rewrites);
+    return Arbitraries.randomValue(ObjectStreamFrameHeaderTest::anyFrame);
   }
 
-  private static ObjectRequest append(int[] range, ObjectRequest.Append a) {
-    return new ObjectRequest(
-        ObjectRequest.Kind.WRITE, FILE, 3, range[0], range[1], 4, 5, Optional.of(a));
+  @SafeVarargs
+  private static <T> T oneOf(Random r, T... values) {
+    return values[r.nextInt(values.length)];
   }
 
-  @Test
-  void punchIsWriteOfZerosForOlderOsds() {
-    ObjectRequest punch = new ObjectRequest(ObjectRequest.Kind.PUNCH, FILE, 3, 100, 50, 4, 5);
-    ObjectStreamFrameHeader f =
-        ObjectStreamFrameHeader.request(1, 2, punch, 3, MemorySegment.ofArray(new byte[50]));
-
-    assertThat(f.kind()).isEqualTo(ObjectStreamFrameHeader.Kind.WRITE);
-    assertThat(f.payloadLength()).isEqualTo(50);
-    assertThat(
-            ObjectStreamFrameHeader.decode(encoded(f, 0), 0, ObjectStreamFrameHeader.BYTES)
-                .toRequest())
-        .isEqualTo(punch);
-    ObjectRequest again = punch.again(new ObjectRequest.Rewrite(7, 1, false));
-    assertThat(
-            ObjectStreamFrameHeader.request(1, 2, again, 3, MemorySegment.ofArray(new byte[50]))
-                .toRequest()
-                .kind())
-        .isEqualTo(ObjectRequest.Kind.WRITE);
+  private static int natural(Random r) {
+    return oneOf(r, 0, 1, r.nextInt(1 << 29));
   }
 
-  @Test
-  void aWriteThatAsksForASyncIsAnOrdinaryWriteFrame() {
-    ObjectRequest write =
-        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 3, 100, 50, 4, 5)
-            .withSync(Optional.of(new FileTime(7, 8)))
-            .of(2);
-    ObjectStreamFrameHeader f =
-        ObjectStreamFrameHeader.request(1, 2, write, 3, MemorySegment.ofArray(new byte[50]));
-
-    assertThat(f.kind()).isEqualTo(ObjectStreamFrameHeader.Kind.WRITE);
-    assertThat(
-            ObjectStreamFrameHeader.decode(encoded(f, 0), 0, ObjectStreamFrameHeader.BYTES)
-                .toRequest()
-                .syncs())
-        .isTrue();
-    assertThat(
-            ObjectStreamFrameHeader.decode(encoded(f, 0), 0, ObjectStreamFrameHeader.BYTES)
-                .toRequest()
-                .mtime())
-        .contains(new FileTime(7, 8));
+  private static long anyLong(Random r) {
+    return oneOf(r, 0L, 1L, 2L, -1L, r.nextLong());
   }
 
-  @Test
-  void aReadOfASnapshotHasItsOwnKindWhichOlderOsdsReject() {
-    ObjectRequest read =
-        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 3, 100, 50, 4, 5)
-            .of(2)
-            .with(
-                Optional.of(
-                    new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.MISSED, 6, 7)))
-            .inSnapshot(70_000);
-
-    UnsafeBuffer wire =
-        encoded(ObjectStreamFrameHeader.request(1, 2, read, 3, MemorySegment.NULL), 0);
-
-    assertThat(wire.getByte(KIND)).isEqualTo((byte) 12);
-    assertThat(ObjectStreamFrameHeader.decode(wire, 0, ObjectStreamFrameHeader.BYTES).toRequest())
-        .isEqualTo(read);
+  private static ObjectStreamFrameHeader anyFrame(Random r) {
+    int version = oneOf(r, 3, 4);
+    var grant = new FrameBody.Grant(MAX + natural(r), 1 + r.nextInt(1 << 16), anyLong(r));
+    int length = 1 + r.nextInt(MAX);
+    return switch (r.nextInt(10)) {
+      case 0 ->
+          frame(3, new FrameBody.Hello(anyLong(r), anyLong(r), 10_000 + natural(r), version), 9);
+      case 1 ->
+          frame(
+              version,
+              oneOf(
+                  r,
+                  new FrameBody.Welcome(grant),
+                  new FrameBody.Ping(anyLong(r)),
+                  new FrameBody.Pong(grant, anyLong(r)),
+                  new FrameBody.Bye()),
+              0);
+      case 2 ->
+          frame(version, new FrameBody.Failure(length, oneOf(r, Errno.values())), r.nextInt(4097));
+      case 3, 4 ->
+          frame(4, new FrameBody.Success(length, anyResult(r, length)), oneOf(r, 0, length));
+      default -> TestFrames.request(version, anyRequest(r, version, length));
+    };
   }
 
-  private static UnsafeBuffer encoded(ObjectStreamFrameHeader f, int at) {
-    UnsafeBuffer whole = new UnsafeBuffer(new byte[at + ObjectStreamFrameHeader.BYTES]);
-    f.encode(new UnsafeBuffer(whole, at, ObjectStreamFrameHeader.BYTES));
-    return whole;
+  private static ObjectIoResult anyResult(Random r, int length) {
+    OptionalInt unwritten = oneOf(r, OptionalInt.empty(), OptionalInt.of(natural(r) % length));
+    return oneOf(
+        r,
+        new ObjectIoResult.Read(length, anyLong(r), natural(r), r.nextBoolean(), unwritten),
+        new ObjectIoResult.Written(length, anyLong(r), anyLong(r), r.nextBoolean()),
+        new ObjectIoResult.Appended(length, anyLong(r), anyLong(r), anyLong(r)),
+        new ObjectIoResult.Transferred(length, anyLong(r)));
   }
 
-  @Property
+  private static ObjectRequest anyRequest(Random r, int version, int length) {
+    var file = new FileId(new VolumeId(new UUID(r.nextLong(), r.nextLong())), anyLong(r));
+    var at = new ObjectExtent(anyLong(r) >>> 1, r.nextInt(MAX - length + 1), length);
+    ObjectTarget live = new ObjectTarget.File(file, natural(r), natural(r), natural(r));
+    ObjectTarget snapshot = new ObjectTarget.Snapshot(file, natural(r), 1 + natural(r), natural(r));
+    ObjectTarget copy = new ObjectTarget.Migration(file, natural(r), natural(r), r.nextInt());
+    ObjectTarget storage =
+        ObjectTarget.ofSegmentId(1 + natural(r), oneOf(r, 0, 1 << 30) + natural(r));
+    var redirect =
+        new ReadRedirectRequestFields(
+            oneOf(r, ReadRedirectRequestFields.Step.values()), r.nextInt(), anyLong(r));
+    var rewrite = new ObjectRequest.Rewrite(anyLong(r), anyLong(r) >>> 1, r.nextBoolean());
+    return oneOf(
+        r,
+        new Read(
+            oneOf(r, live, snapshot, storage),
+            at,
+            Optional.of(redirect).filter(_ -> r.nextBoolean())),
+        new Write(oneOf(r, live, copy, storage), at),
+        new SyncedWrite(
+            live, at, Optional.of(FileTime.ofNanos(anyLong(r) | 1)).filter(_ -> r.nextBoolean())),
+        new AppendingWrite(
+            live, at, new ObjectRequest.Append(anyLong(r), r.nextInt(), natural(r), 1 << 30, MAX)),
+        new Punch(oneOf(r, live, copy), at),
+        new Replay(live, at, rewrite, version > 3 && r.nextBoolean()),
+        new MarkLost(copy, at),
+        new CopyVersions(copy, at),
+        new PresentCapability(oneOf(r, live, new ObjectTarget.Cache(file, 0, 0)), at),
+        new Batch(new ObjectTarget.Volume(file.volume(), natural(r)), at),
+        new CacheCall(
+            oneOf(r, live, snapshot, new ObjectTarget.Cache(file, natural(r), natural(r))), at));
+  }
+
+  @Property(tries = 3_000)
   void roundTrips(
-      @ForAll("frames") ObjectStreamFrameHeader frame, @ForAll @IntRange(max = 100) int at) {
-    assertThat(
-            ObjectStreamFrameHeader.decode(encoded(frame, at), at, ObjectStreamFrameHeader.BYTES))
-        .isEqualTo(frame);
+      @ForAll("frames") ObjectStreamFrameHeader frame,
+      @ForAll @IntRange(max = 100) int at,
+      @ForAll boolean isDirect) {
+    UnsafeBuffer whole =
+        new UnsafeBuffer(isDirect ? ByteBuffer.allocateDirect(256) : ByteBuffer.allocate(256));
+    UnsafeBuffer header = new UnsafeBuffer(whole, at, ObjectStreamFrameHeader.BYTES);
+
+    frame.encode(header);
+
+    assertThat(ObjectStreamFrameHeader.decode(whole, at, header.capacity())).isEqualTo(frame);
+    assertThat(ObjectStreamFrameHeader.length(header, header.capacity()))
+        .isEqualTo(header.capacity() + frame.payloadLength());
   }
 
-  @Property
+  @Property(tries = 3_000)
   void randomBytesAreDecodedOrRejected(
-      @ForAll byte[] noise, @ForAll @IntRange(max = 107) int place) {
-    UnsafeBuffer frame = encoded(write(), 0);
-    frame.putBytes(place, noise, 0, Math.min(noise.length, ObjectStreamFrameHeader.BYTES - place));
-    ObjectStreamFrameHeader.putChecksum(frame);
+      @ForAll("frames") ObjectStreamFrameHeader frame,
+      @ForAll byte[] noise,
+      @ForAll @IntRange(max = 107) int place) {
+    UnsafeBuffer header = encode(frame);
+    header.putBytes(place, noise, 0, Math.min(noise.length, header.capacity() - place));
+    TestFrames.putChecksum(header);
 
     try {
-      ObjectStreamFrameHeader f =
-          ObjectStreamFrameHeader.decode(frame, 0, ObjectStreamFrameHeader.BYTES);
-      assertThat(f.payloadLength()).isBetween(0, ObjectStreamFrameHeader.MAX_PAYLOAD);
+      assertThat(decode(header).payloadLength()).isBetween(0, MAX);
     } catch (IllegalArgumentException e) {
       assertThat(e).hasMessageNotContaining("null");
     }
@@ -250,41 +169,70 @@ final class ObjectStreamFrameHeaderTest {
       @ForAll("frames") ObjectStreamFrameHeader frame,
       @ForAll @IntRange(max = 111) int place,
       @ForAll @IntRange(max = 7) int bit) {
-    UnsafeBuffer header = encoded(frame, 0);
+    UnsafeBuffer header = encode(frame);
     header.putByte(place, (byte) (header.getByte(place) ^ (1 << bit)));
 
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> ObjectStreamFrameHeader.decode(header, 0, ObjectStreamFrameHeader.BYTES));
+    assertThatIllegalArgumentException().isThrownBy(() -> decode(header));
   }
 
-  private static ObjectStreamFrameHeader write() {
-    return new ObjectStreamFrameHeader(
-        ObjectStreamFrameHeader.Kind.WRITE, 0, 1, 2, FILE, 3, 100, 50, 4, 5, 50, 6, 0);
+  @Test
+  void aReplayedPunchIsAWriteOfZerosOnlyForOlderOsds() {
+    ObjectRequest again = new Punch(LIVE, AT).again(new ObjectRequest.Rewrite(7, 1, false));
+
+    assertThat(received(4, again).kind()).isEqualTo(ObjectRequest.Kind.PUNCH);
+    assertThat(received(3, again).kind()).isEqualTo(ObjectRequest.Kind.WRITE);
+  }
+
+  private static void assertRefused(FrameBody body, int payload) {
+    for (int version : body instanceof FrameBody.Hello ? List.of(3) : List.of(3, 4)) {
+      UnsafeBuffer header = encode(new ObjectStreamFrameHeader(version, 1, 2, body, payload, 0));
+      assertThatIllegalArgumentException().isThrownBy(() -> decode(header));
+    }
   }
 
   @ParameterizedTest
   @CsvSource({
-    ERRNO + ",-5",
-    LENGTH + ",0",
-    LENGTH + ",-1",
-    LENGTH + ",1048577",
-    OFFSET + ",-1",
-    OFFSET + ",1048527",
-    OFFSET + ",2147483647",
-    TRUNCATE_EPOCH + ",-1",
-    VIEW_VERSION + ",-1",
-    PAYLOAD + ",49",
-    PAYLOAD + ",51",
-    PAYLOAD + ",-1",
-    PAYLOAD + ",2147483647"
+    "-1,0,50,50",
+    "3,0,0,0",
+    "3,0,-1,0",
+    "3,0,1048577,1048577",
+    "3,-1,50,50",
+    "3,1048527,50,50",
+    "3,2147483647,50,50",
+    "3,0,50,49",
+    "3,0,50,51",
+    "3,0,50,-1",
+    "3,0,50,2147483647"
   })
-  void refusesARequestOutOfRange(int field, int value) {
-    UnsafeBuffer frame = encoded(write(), 0);
-    frame.putInt(field, value, ByteOrder.LITTLE_ENDIAN);
-    ObjectStreamFrameHeader.putChecksum(frame);
+  void refusesARequestOutOfRange(long object, int offset, int length, int payload) {
+    assertRefused(
+        new FrameBody.Request(3, new Write(LIVE, new ObjectExtent(object, offset, length))),
+        payload);
+  }
 
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> ObjectStreamFrameHeader.decode(frame, 0, ObjectStreamFrameHeader.BYTES));
+  @ParameterizedTest
+  @CsvSource({"-5,0,0", "2147483647,0,0", "0,-1,0", "0,0,-1"})
+  void refusesATargetOutOfRange(int set, int epoch, int view) {
+    assertRefused(
+        new FrameBody.Request(3, new Write(new ObjectTarget.File(FILE, set, epoch, view), AT)), 50);
+  }
+
+  @Test
+  void refusesARequestThatDoesNotSuitItsTarget() {
+    assertThat(
+            List.of(
+                new Write(LIVE, AT).inSnapshot(1),
+                new Write(LIVE, AT).inCache(),
+                new MarkLost(LIVE, AT),
+                new CopyVersions(LIVE, AT),
+                new Write(new ObjectTarget.Volume(FILE.volume(), 0), AT),
+                new Write(ObjectTarget.live(ReadRedirect.segment(1, 1), 0, 0), AT),
+                new Write(ObjectTarget.live(FILE, 0, 1 << 30), AT),
+                new Write(new ObjectTarget.Segment(1, 0), AT),
+                new Write(new ObjectTarget.Shard(1, -1), AT),
+                new CacheCall(new ObjectTarget.Segment(1, 1), AT),
+                new Batch(new ObjectTarget.Segment(1, 1), AT)))
+        .allSatisfy(r -> assertThatIllegalArgumentException().isThrownBy(() -> received(4, r)));
   }
 
   @ParameterizedTest
@@ -297,116 +245,67 @@ final class ObjectStreamFrameHeaderTest {
     "0,50,2097152"
   })
   void refusesAnAppendOutOfRange(int before, int length, int objectSize) {
-    ObjectRequest r =
-        append(new int[] {100, 50}, new ObjectRequest.Append(1, 2, before, length, objectSize));
-    ObjectStreamFrameHeader f =
-        ObjectStreamFrameHeader.request(1, 2, r, 3, MemorySegment.ofArray(new byte[50]));
-
-    assertThatIllegalArgumentException()
-        .isThrownBy(
-            () -> ObjectStreamFrameHeader.decode(encoded(f, 0), 0, ObjectStreamFrameHeader.BYTES));
-  }
-
-  @Test
-  void refusesANegativeObject() {
-    UnsafeBuffer frame = encoded(write(), 0);
-    frame.putLong(OBJECT, -1, ByteOrder.LITTLE_ENDIAN);
-    ObjectStreamFrameHeader.putChecksum(frame);
-
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> ObjectStreamFrameHeader.decode(frame, 0, ObjectStreamFrameHeader.BYTES));
+    var append = new ObjectRequest.Append(1, 2, before, length, objectSize);
+    assertRefused(new FrameBody.Request(3, new AppendingWrite(LIVE, AT, append)), 50);
   }
 
   @ParameterizedTest
-  @CsvSource({"0,0", "0,1", KIND + ",14", KIND + ",-1"})
-  void refusesOtherVersionsAndKinds(int field, byte value) {
-    UnsafeBuffer frame = encoded(write(), 0);
-    frame.putByte(field, value);
-    ObjectStreamFrameHeader.putChecksum(frame);
+  @CsvSource({"3,0,0", "3,0,1", "4,0,5", "3,1,14", "3,1,-1", "4,25,0", "4,25,18", "4,26,9"})
+  void refusesOtherVersionsAndTypes(int version, int field, byte value) {
+    UnsafeBuffer header = encode(TestFrames.request(version, new Write(LIVE, AT)));
+    header.putByte(field, value);
+    TestFrames.putChecksum(header);
 
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> ObjectStreamFrameHeader.decode(frame, 0, ObjectStreamFrameHeader.BYTES));
+    assertThatIllegalArgumentException().isThrownBy(() -> decode(header));
   }
 
   @Test
   void refusesLessThanAHeader() {
+    UnsafeBuffer header = encode(frame(4, new FrameBody.Bye(), 0));
+
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                ObjectStreamFrameHeader.decode(
-                    encoded(write(), 0), 0, ObjectStreamFrameHeader.BYTES - 1));
+        .isThrownBy(() -> ObjectStreamFrameHeader.decode(header, 0, header.capacity() - 1));
   }
 
   @ParameterizedTest
   @CsvSource({
-    "HELLO,9999,0,9",
-    "HELLO,10000,0,0",
-    "HELLO,10000,0,1025",
-    "WELCOME,1048575,64,0",
-    "WELCOME,-1,64,0",
-    "WELCOME,2147483647,64,0",
-    "WELCOME,1048576,0,0",
-    "WELCOME,1048576,65537,0",
-    "WELCOME,1048576,64,1",
-    "PING,0,0,1",
-    "PONG,0,0,1048576",
-    "BYE,0,0,1"
+    "1048575,64,0",
+    "-1,64,0",
+    "2147483647,64,0",
+    "1048576,0,0",
+    "1048576,65537,0",
+    "1048576,64,1"
   })
-  void refusesControlsOutOfRange(
-      ObjectStreamFrameHeader.Kind kind, int length, int offset, int payload) {
-    ObjectStreamFrameHeader f =
-        new ObjectStreamFrameHeader(kind, 0, 0, 1, FILE, 0, offset, length, 0, 0, payload, 0, 0);
+  void refusesWindowsOutOfRange(int bytes, int requests, int payload) {
+    var grant = new FrameBody.Grant(bytes, requests, 0);
+    assertRefused(new FrameBody.Welcome(grant), payload);
+    assertRefused(new FrameBody.Pong(grant, 0), payload);
+  }
 
-    assertThatIllegalArgumentException()
-        .isThrownBy(
-            () -> ObjectStreamFrameHeader.decode(encoded(f, 0), 0, ObjectStreamFrameHeader.BYTES));
+  @Test
+  void refusesControlsAndRepliesOutOfRange() {
+    assertRefused(new FrameBody.Hello(1, 1, 9_999, 4), 9);
+    assertRefused(new FrameBody.Hello(1, 1, 10_000, 4), 0);
+    assertRefused(new FrameBody.Hello(1, 1, 10_000, 4), 1025);
+    assertRefused(new FrameBody.Ping(0), 1);
+    assertRefused(new FrameBody.Bye(), 1);
+    assertRefused(new FrameBody.Success(50, new ObjectIoResult.Transferred(50, 0)), 51);
+    assertRefused(new FrameBody.Failure(50, Errno.EIO), 4097);
   }
 
   @ParameterizedTest
-  @CsvSource({"0,51", "5,4097", "-1,0", "4096,0"})
-  void refusesRepliesOutOfRange(int errno, int payload) {
-    ObjectStreamFrameHeader f =
-        new ObjectStreamFrameHeader(
-            ObjectStreamFrameHeader.Kind.REPLY, errno, 1, 2, FILE, 3, 100, 50, 4, 5, payload, 6, 0);
+  @CsvSource({"3,4,-1", "3,4,4096", "4,30,0", "4,30,4096"})
+  void refusesAnErrnoOutOfRange(int version, int field, int errno) {
+    UnsafeBuffer header = encode(frame(version, new FrameBody.Failure(50, Errno.EIO), 0));
+    header.putInt(field, errno, ByteOrder.LITTLE_ENDIAN);
+    TestFrames.putChecksum(header);
 
-    assertThatIllegalArgumentException()
-        .isThrownBy(
-            () -> ObjectStreamFrameHeader.decode(encoded(f, 0), 0, ObjectStreamFrameHeader.BYTES));
+    assertThatIllegalArgumentException().isThrownBy(() -> decode(header));
   }
 
   @Test
   void truncatesLongText() {
     assertThat(ObjectStreamFrameHeader.text("x".repeat(10_000)).byteSize())
         .isEqualTo(ObjectStreamFrameHeader.MAX_TEXT);
-  }
-
-  /** Older clients see EREMCHG as EBUSY. */
-  @Test
-  void distinguishesEremchgFromEbusy() {
-    ObjectStreamFrameHeader asked =
-        new ObjectStreamFrameHeader(
-            ObjectStreamFrameHeader.Kind.READ,
-            0,
-            1,
-            2,
-            FILE,
-            0,
-            0,
-            1,
-            0,
-            0,
-            0,
-            ObjectStreamFrameHeader.checksum(MemorySegment.NULL),
-            0);
-    UnsafeBuffer wire = new UnsafeBuffer(new byte[ObjectStreamFrameHeader.BYTES]);
-
-    ObjectStreamFrameHeader.failure(asked, Errno.EREMCHG, MemorySegment.NULL).encode(wire);
-    ObjectStreamFrameHeader elsewhere =
-        ObjectStreamFrameHeader.decode(wire, 0, ObjectStreamFrameHeader.BYTES);
-
-    assertThat(elsewhere.errno()).isEqualTo(Errno.EBUSY.code());
-    assertThat(elsewhere.failure()).isEqualTo(Errno.EREMCHG);
-    assertThat(ObjectStreamFrameHeader.failure(asked, Errno.EBUSY, MemorySegment.NULL).failure())
-        .isEqualTo(Errno.EBUSY);
   }
 }

@@ -81,7 +81,8 @@ final class ObjectStreamTest {
   }
 
   private static ObjectRequest request(ObjectRequest.Kind kind, long object, int at, int length) {
-    return new ObjectRequest(kind, FILE, object, at, length, 0, 1);
+    return ObjectRequest.of(
+        kind, ObjectTarget.live(FILE, 0, 1), new ObjectExtent(object, at, length));
   }
 
   private static MemorySegment pattern(Arena arena, int length, int seed) {
@@ -108,14 +109,14 @@ final class ObjectStreamTest {
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.WRITE, length, 0, length), data)))
-            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L, 0, 0)));
+            .isEqualTo(Result.ok(new ObjectIoResult.Transferred(length, 0x1234_5678_9abc_def0L)));
 
         MemorySegment back = arena.allocate(length);
         assertThat(
                 get(
                     client.transfer(
                         osd, request(ObjectRequest.Kind.READ, length, 0, length), back)))
-            .isEqualTo(Result.ok(new ObjectIoResult(length, 0x1234_5678_9abc_def0L, 0, 0)));
+            .isEqualTo(Result.ok(new ObjectIoResult.Transferred(length, 0x1234_5678_9abc_def0L)));
 
         assertThat(data.mismatch(back)).isEqualTo(-1);
       }
@@ -230,7 +231,8 @@ final class ObjectStreamTest {
         get(client.transfer(endpoint(true), request(ObjectRequest.Kind.WRITE, 1, 0, 3), m));
 
     assertThat(lost).isInstanceOf(Result.Failed.class);
-    assertThat(again).isEqualTo(Result.ok(new ObjectIoResult(3, 0x1234_5678_9abc_def0L, 0, 0)));
+    assertThat(again)
+        .isEqualTo(Result.ok(new ObjectIoResult.Transferred(3, 0x1234_5678_9abc_def0L)));
   }
 
   @ParameterizedTest

@@ -45,7 +45,8 @@ final class OsdFlowControlWindowTest {
 
   private static PendingClientObjectRequest read(int bytes) {
     return new PendingClientObjectRequest(
-        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, bytes, 0, 0),
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ, ObjectTarget.live(FILE, 0, 0), new ObjectExtent(0, 0, bytes)),
         MemorySegment.ofArray(new byte[bytes]),
         Duration.ofSeconds(5));
   }
@@ -105,7 +106,7 @@ final class OsdFlowControlWindowTest {
     window.open(recordingSink, 1 << 20, 4, 0);
 
     assertThat(recordingSink.sent)
-        .extracting(ObjectStreamFrameHeader::length)
+        .extracting(frame -> frame.body().creditBytes())
         .containsExactly(10, 20);
   }
 
@@ -121,14 +122,18 @@ final class OsdFlowControlWindowTest {
 
           @Override
           public SendResult trySend(
-              long connection, long correlation, long startDeadline, PendingClientObjectRequest p) {
+              int version,
+              long connection,
+              long correlation,
+              long startDeadline,
+              PendingClientObjectRequest p) {
             depth[0]++;
             depth[1] = Math.max(depth[0], depth[1]);
             window
                 .finish(correlation, 0)
                 .orElseThrow()
                 .done()
-                .complete(Result.ok(new ObjectIoResult(1, 1, 0, 0)));
+                .complete(Result.ok(new ObjectIoResult.Transferred(1, 1)));
             depth[0]--;
             return SendResult.DONE;
           }
@@ -203,7 +208,8 @@ final class OsdFlowControlWindowTest {
     window.submit(read(1), 10 * SECOND);
 
     // Five seconds by the OSD's clock, less a quarter for the answer.
-    assertThat(recordingSink.sent.getFirst().stamp()).isEqualTo(1_003 * SECOND + 3 * SECOND / 4);
+    assertThat(((FrameBody.Request) recordingSink.sent.getFirst().body()).startDeadline())
+        .isEqualTo(1_003 * SECOND + 3 * SECOND / 4);
   }
 
   @Test
@@ -212,7 +218,7 @@ final class OsdFlowControlWindowTest {
     try (Arena arena = Arena.ofShared()) {
       closed =
           new PendingClientObjectRequest(
-              new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 8, 0, 0),
+              new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 0), new ObjectExtent(0, 0, 8)),
               arena.allocate(8),
               Duration.ofSeconds(5));
       window.submit(closed, 0);

@@ -45,13 +45,16 @@ final class OsdPerClientStateTest {
           0);
 
   private static ObjectStreamFrameHeader read(int bytes) {
-    return new ObjectStreamFrameHeader(
-        ObjectStreamFrameHeader.Kind.READ, 0, 1, 2, FILE, 0, 0, bytes, 0, 0, 0, 0, 0);
+    return TestFrames.request(
+        ObjectStreamFrameHeader.VERSION,
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ, ObjectTarget.live(FILE, 0, 0), new ObjectExtent(0, 0, bytes)));
   }
 
   private boolean reply(ObjectStreamFrameHeader request, byte[] payload) {
     MemorySegment m = MemorySegment.ofArray(payload);
-    return connectedStreamClient.reply(ObjectStreamFrameHeader.reply(request, 0, m), m, 0);
+    return connectedStreamClient.reply(
+        request.success(new ObjectIoResult.Transferred(payload.length, 0), m), m, 0);
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -39,12 +40,13 @@ final class ReadRedirectTest {
       runs.add(new ReadRedirect.BlockRun(5, firsts[i], checksums));
       left -= n;
     }
-    return new ReadRedirect(MEMBER, 9, new ObjectIoResult(length, 3, 4, 1), runs);
+    return new ReadRedirect(
+        MEMBER, 9, new ObjectIoResult.Read(length, 3, 4, true, OptionalInt.empty()), runs);
   }
 
   private static ReadRedirect.SegmentReader source(byte[] segment) {
     return (file, object, offset, into) -> {
-      assertThat(file).isEqualTo(ReadRedirect.segment(1, 5));
+      assertThat(file).isEqualTo(new ObjectTarget.Segment(1, 5));
       assertThat(offset + into.byteSize()).isLessThanOrEqualTo(ReadRedirect.PART);
       long from = object * ReadRedirect.PART + offset;
       into.copyFrom(MemorySegment.ofArray(segment).asSlice(from, into.byteSize()));
@@ -141,15 +143,17 @@ final class ReadRedirectTest {
   @Test
   void redirectHintRoundTripsInReadFrame() {
     ObjectRequest plain =
-        new ObjectRequest(ObjectRequest.Kind.READ, ReadRedirect.segment(1, 5), 1, 2, 3, 4, 5).of(6);
+        new ObjectRequest.Read(
+            new ObjectTarget.Segment(1, 5), new ObjectExtent(1, 2, 3), Optional.empty());
     for (ReadRedirectRequestFields.Step step : ReadRedirectRequestFields.Step.values()) {
       ObjectRequest r =
-          plain.with(Optional.of(new ReadRedirectRequestFields(step, -77, Long.MIN_VALUE)));
-      assertThat(ObjectStreamFrameHeader.request(1, 2, r, 3, MemorySegment.NULL).toRequest())
-          .isEqualTo(r);
+          new ObjectRequest.Read(
+              plain.target(),
+              plain.extent(),
+              Optional.of(new ReadRedirectRequestFields(step, -77, Long.MIN_VALUE)));
+      assertThat(TestFrames.received(3, r)).isEqualTo(r);
     }
-    assertThat(ObjectStreamFrameHeader.request(1, 2, plain, 3, MemorySegment.NULL).toRequest())
-        .isEqualTo(plain);
+    assertThat(TestFrames.received(3, plain)).isEqualTo(plain);
     assertThat(ReadRedirectRequestFields.of(200, 1)).as("a step of a later version").isEmpty();
   }
 }

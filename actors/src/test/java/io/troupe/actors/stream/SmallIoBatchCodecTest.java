@@ -12,6 +12,7 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -23,7 +24,10 @@ final class SmallIoBatchCodecTest {
 
   private static SmallIoBatchCodec.Member member(ObjectRequest.Kind kind, long inode, int length) {
     return new SmallIoBatchCodec.Member(
-        new ObjectRequest(kind, new FileId(VOLUME, inode), 0, 0, length, 3, 4),
+        ObjectRequest.of(
+            kind,
+            ObjectTarget.live(new FileId(VOLUME, inode), 3, 4),
+            new ObjectExtent(0, 0, length)),
         MemorySegment.ofArray(new byte[length]).fill((byte) inode));
   }
 
@@ -39,7 +43,11 @@ final class SmallIoBatchCodecTest {
           m.isWrite() ? m.memory().get(ValueLayout.JAVA_BYTE, m.memory().byteSize() - 1) : 0;
       outcomes.add(
           Optional.of(
-                  new SmallIoBatchCodec.MemberResult(7, lastWritten, 3, read.fill((byte) -inode)))
+                  new SmallIoBatchCodec.MemberResult(
+                      read.byteSize() == 0
+                          ? new ObjectIoResult.Written(0, 7, lastWritten, true)
+                          : new ObjectIoResult.Read(0, 7, 3, false, OptionalInt.empty()),
+                      read.fill((byte) -inode)))
               .filter(memberResult -> inode != 13));
     }
     responder.ok(SmallIoBatchCodec.encodeReply(outcomes), 0);
@@ -74,9 +82,9 @@ final class SmallIoBatchCodecTest {
 
     assertThat(batch.decodeReply(memory.asSlice(0, done.bytes())))
         .containsExactly(
-            Optional.of(new ObjectIoResult(5_000, 7, ObjectIoResult.SYNCED, 11)),
+            Optional.of(new ObjectIoResult.Written(5_000, 7, 11, true)),
             Optional.empty(),
-            Optional.of(new ObjectIoResult(9_000, 7, 3, 0)));
+            Optional.of(new ObjectIoResult.Read(9_000, 7, 3, false, OptionalInt.empty())));
     assertThat(batch.members().getLast().memory().toArray(ValueLayout.JAVA_BYTE)).containsOnly(-12);
   }
 

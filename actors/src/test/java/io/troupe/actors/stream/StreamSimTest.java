@@ -89,7 +89,8 @@ final class StreamSimTest {
       MemorySegment bytes = MemorySegment.ofArray(new byte[8 + sim.random.nextInt(2_000)]);
       bytes.set(ValueLayout.JAVA_LONG_UNALIGNED, 0, version);
       client.transfer(
-          new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, place, 0, (int) bytes.byteSize(), 0, 1),
+          new ObjectRequest.Write(
+              ObjectTarget.live(FILE, 0, 1), new ObjectExtent(place, 0, (int) bytes.byteSize())),
           bytes,
           LIMIT,
           done -> {
@@ -194,7 +195,8 @@ final class StreamSimTest {
 
   private static void read(ObjectStreamSimulator sim, SimStreamClient client, long[] answered) {
     client.transfer(
-        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, 16, 0, 1),
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ, ObjectTarget.live(FILE, 0, 1), new ObjectExtent(1, 0, 16)),
         MemorySegment.ofArray(new byte[16]),
         Duration.ofSeconds(30),
         done -> {

@@ -4,9 +4,11 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.time.Deadline;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -59,7 +61,8 @@ final class ObjectStreamBenchClient implements BenchTransport, AutoCloseable {
     MemorySegment payload = buffers[(int) (number % WINDOW)].asSlice(0, bytes);
     ObjectRequest.Kind what =
         kind == Kind.WRITE ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.READ;
-    ObjectRequest request = new ObjectRequest(what, FILE, number, 0, bytes, 0, 0);
+    ObjectRequest request =
+        ObjectRequest.of(what, ObjectTarget.live(FILE, 0, 0), new ObjectExtent(number, 0, bytes));
     Future<Result<ObjectIoResult>> done =
         switch (kind) {
           case WRITE -> {

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -135,7 +136,7 @@ public final class CachedReads {
         }
         CompletionStage<Result<ObjectIoResult>> reply =
             below.transfer(osd, request, memory, timeout);
-        return request.rewrite().isEmpty() || locator().isEmpty()
+        return !(request instanceof ObjectRequest.Replay) || locator().isEmpty()
             ? reply
             : reply.whenComplete(
                 (result, failure) ->
@@ -301,10 +302,12 @@ public final class CachedReads {
       }
       int stored =
           Math.clamp(version.lengthBytes() - request.offsetInObject(), 0, request.lengthBytes());
-      ObjectIoResult whole =
-          new ObjectIoResult(request.lengthBytes(), 0, list.get().truncateEpoch(), 0);
+      OptionalInt unwritten =
+          stored < request.lengthBytes() ? OptionalInt.of(stored) : OptionalInt.empty();
       Result<ObjectIoResult> result =
-          Result.ok(stored < request.lengthBytes() ? whole.withUnwrittenAt(stored) : whole);
+          Result.ok(
+              new ObjectIoResult.Read(
+                  request.lengthBytes(), 0, list.get().truncateEpoch(), false, unwritten));
       memory.asSlice(stored).fill((byte) 0);
       if (stored == 0) {
         return completedFuture(result);
@@ -312,7 +315,7 @@ public final class CachedReads {
       MemorySegment destination = memory.asSlice(0, stored);
       CompletionStage<Result<MemorySegment>> reply =
           new CacheRequest.Read(column.store(), version, request.offsetInObject(), stored)
-              .send(request.of(ObjectRequest.CACHE_SET), destination, to(home));
+              .send(request.inCache(), destination, to(home));
       stateOf(column)
           .prefetcher
           .onRead(
@@ -358,7 +361,7 @@ public final class CachedReads {
           (cache, ofCache) -> {
             var unused =
                 new CacheRequest.Load(column.store(), 0, ofCache)
-                    .send(request.of(ObjectRequest.CACHE_SET), to(cache));
+                    .send(request.inCache(), to(cache));
           });
     }
 

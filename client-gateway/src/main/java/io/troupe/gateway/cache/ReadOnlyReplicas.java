@@ -15,7 +15,9 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
@@ -143,8 +145,10 @@ public final class ReadOnlyReplicas {
       return UpgradeRequired.refusal();
     }
     ObjectRequest root =
-        new ObjectRequest(
-            ObjectRequest.Kind.READ, new FileId(volume, FileId.ROOT_INODE), 0, 0, 0, 0, 0);
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ,
+            ObjectTarget.live(new FileId(volume, FileId.ROOT_INODE), 0, 0),
+            new ObjectExtent(0, 0, 0));
     return cluster
         .mailbox()
         .call(

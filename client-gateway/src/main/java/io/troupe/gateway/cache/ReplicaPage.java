@@ -81,7 +81,7 @@ record ReplicaPage(
                 .map(
                     cache ->
                         AsyncResultCombinators.map(
-                            send(io, OsdId.of(cache), about.of(ObjectRequest.CACHE_SET), request),
+                            send(io, OsdId.of(cache), about.inCache(), request),
                             reply -> Done.DONE))
                 .toList());
   }
@@ -96,7 +96,8 @@ record ReplicaPage(
 
   private CompletionStage<Result<Status>> askHomes(
       Function<List<CacheRequest.Item>, CacheRequest> request) {
-    return send(column.store(), 0, new CacheRequest.ListVersions(VersionList.PAGE_OBJECTS))
+    return send(
+            io, column.store(), about(), new CacheRequest.ListVersions(VersionList.PAGE_OBJECTS))
         .thenCompose(
             reply ->
                 switch (reply) {
@@ -165,11 +166,7 @@ record ReplicaPage(
   }
 
   private CompletionStage<Result<MemorySegment>> sendToCache(NodeId cache, CacheRequest request) {
-    return send(OsdId.of(cache), ObjectRequest.CACHE_SET, request);
-  }
-
-  private CompletionStage<Result<MemorySegment>> send(OsdId to, int set, CacheRequest request) {
-    return send(io, to, about().of(set), request);
+    return send(io, OsdId.of(cache), about().inCache(), request);
   }
 
   private ObjectRequest about() {

@@ -4,7 +4,9 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.gateway.data.WriteBuffer.Extent;
 import io.troupe.gateway.io.ObjectRange;
 import io.troupe.gateway.journal.WriteJournal;
@@ -236,13 +238,11 @@ final class BufferedWriteCoalescer {
 
   ObjectRequest request(Extent extent, ReplicaLocationList xlocs) {
     StripingPolicy striping = xlocs.first().striping();
-    return new ObjectRequest(
-        ObjectRequest.Kind.WRITE,
-        open.file(),
-        striping.objectOf(extent.offset),
-        striping.offsetInObject(extent.offset),
-        extent.lengthBytes,
-        truncateEpoch,
-        xlocs.version());
+    return new ObjectRequest.Write(
+        ObjectTarget.live(open.file(), truncateEpoch, xlocs.version()),
+        new ObjectExtent(
+            striping.objectOf(extent.offset),
+            striping.offsetInObject(extent.offset),
+            extent.lengthBytes));
   }
 }

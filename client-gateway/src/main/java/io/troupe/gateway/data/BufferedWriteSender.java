@@ -433,7 +433,10 @@ final class BufferedWriteSender {
     ReplicaLocationList xlocs = content.target().xlocs();
     OsdId osd = BufferedWriteCoalescer.osdOf(xlocs, extent.offset);
     ObjectRequest plain = extents.request(extent, xlocs);
-    ObjectRequest request = extent.carriesSync ? plain.withSync(content.mtimeForOsd()) : plain;
+    ObjectRequest request =
+        extent.carriesSync
+            ? new ObjectRequest.SyncedWrite(plain.target(), plain.extent(), content.mtimeForOsd())
+            : plain;
     extent.carriesSync = false; // a slow disk is waited for by a separate sync
     MemorySegment data = extent.copy.entry().data();
     long decidedNanos = writeBack.nanos();
@@ -481,8 +484,10 @@ final class BufferedWriteSender {
     extents.acknowledged(extent);
     backoff.succeeded();
     isRefusalLogged = false;
-    if (transfer.isSynced(request)) {
-      request.mtime().ifPresent(t -> content.syncedAtOsd(request.truncateEpoch(), extent.end(), t));
+    if (transfer.isSynced()) {
+      if (request instanceof ObjectRequest.SyncedWrite write) {
+        write.mtime().ifPresent(t -> content.syncedAtOsd(request.truncateEpoch(), extent.end(), t));
+      }
       extent.copy.close();
       updateReportLimit();
       return false;

@@ -7,7 +7,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.FirstUnwrittenByte;
 import io.troupe.gateway.io.StripedIo;
@@ -115,7 +114,8 @@ public final class UncommittedWriteReplayer {
       ObjectRequest request,
       Optional<WriteMemoryBudget.Copy> copy,
       Result<ObjectIoResult> reply) {
-    if (!(reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)) || !isWritten(request, t)) {
+    if (!(reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t))
+        || (request instanceof ObjectRequest.AppendingWrite append && !append.isWritten(t))) {
       copy.ifPresent(WriteMemoryBudget.Copy::close);
       return;
     }
@@ -145,16 +145,6 @@ public final class UncommittedWriteReplayer {
     if (open.content().uncommitted().needsReplay(osd, incarnation)) {
       var unused = replay(open, osd, incarnation);
     }
-  }
-
-  /** Returns false for an append to which the OSD has only replied with another offset. */
-  private static boolean isWritten(ObjectRequest r, ObjectIoResult t) {
-    return r.append()
-        .map(
-            a ->
-                PackedFileOffsetCodec.offset(t.end(), a.objectSizeBytes())
-                    == r.object() * a.objectSizeBytes() + r.offsetInObject())
-        .orElse(true);
   }
 
   /** Returns the observer for the parts of one read. */
@@ -187,8 +177,8 @@ public final class UncommittedWriteReplayer {
     public Consumer<Result<ObjectIoResult>> onSent(
         OsdId osd, ObjectRequest request, MemorySegment bytes) {
       return reply -> {
-        if (reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)) {
-          truncateEpoch = Math.max(truncateEpoch, (int) t.end());
+        if (reply instanceof Result.Ok<ObjectIoResult>(ObjectIoResult.Read t)) {
+          truncateEpoch = Math.max(truncateEpoch, t.truncateEpoch());
           unwritten.onReply(request, t);
           UncommittedWrites uncommitted = open.content().uncommitted();
           if (t.acceptsReplays()

@@ -172,7 +172,8 @@ final class LostLockIoGuard {
       @Override
       public CompletionStage<Result<ObjectIoResult>> transfer(
           OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
-        if (request.rewrite().isPresent()) { // the OSD never applies a replay over later writes
+        if (request
+            instanceof ObjectRequest.Replay) { // the OSD never applies a replay over later writes
           return below.transfer(osd, request, memory, timeout);
         }
         long inode = request.file().inode();

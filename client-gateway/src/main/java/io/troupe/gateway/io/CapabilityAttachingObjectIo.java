@@ -6,8 +6,10 @@ import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -74,26 +76,22 @@ public record CapabilityAttachingObjectIo(
 
     private CompletionStage<Result<ObjectIoResult>> presentAndSend(
         HeldCapabilities.CachedCapability cachedCapability) {
-      boolean isForCache = request.set() == ObjectRequest.CACHE_SET;
+      boolean isForCache = request.target() instanceof ObjectTarget.Cache;
       if (!isForCache && !cachedCapability.capability().osds().contains(osd)) {
         return failed(Errno.EAGAIN, "the file's data was migrated from OSD " + osd);
       }
       HeldCapabilities.Recipient recipient =
           new HeldCapabilities.Recipient(
-              isForCache ? OsdId.ofSet(ObjectRequest.CACHE_SET) : osd, io.cluster.nodeOf(osd));
+              isForCache ? Optional.empty() : Optional.of(osd), io.cluster.nodeOf(osd));
       if (cachedCapability.presentedTo().contains(recipient)) {
         return send(cachedCapability, recipient);
       }
       ObjectRequest show =
-          new ObjectRequest(
-                  ObjectRequest.Kind.SHOW,
-                  request.file(),
-                  0,
-                  0,
-                  cachedCapability.signed().length,
-                  0,
-                  0)
-              .of(request.set());
+          new ObjectRequest.PresentCapability(
+              isForCache
+                  ? new ObjectTarget.Cache(request.file(), 0, 0)
+                  : new ObjectTarget.File(request.file(), request.target().set(), 0, 0),
+              ObjectExtent.ofLength(cachedCapability.signed().length));
       return io.delegate
           .transfer(osd, show, MemorySegment.ofArray(cachedCapability.signed()), remainingTimeout())
           .thenCompose(

@@ -18,7 +18,9 @@ public final class FirstUnwrittenByte {
 
   public synchronized void onReply(ObjectRequest read, ObjectIoResult reply) {
     long begin = read.object() * objectSizeBytes + read.offsetInObject();
-    reply.firstUnwritten().ifPresent(at -> offset = Math.min(offset, begin + at));
+    if (reply instanceof ObjectIoResult.Read data) {
+      data.firstUnwritten().ifPresent(at -> offset = Math.min(offset, begin + at));
+    }
   }
 
   /** Returns the byte's offset in the file, or {@link Long#MAX_VALUE} if there is none. */

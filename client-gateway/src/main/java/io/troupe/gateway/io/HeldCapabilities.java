@@ -40,8 +40,8 @@ public final class HeldCapabilities {
       long requestedNanos,
       Set<Recipient> presentedTo) {}
 
-  /** Includes the OSD id, because a node stores capabilities separately for each replica set. */
-  record Recipient(OsdId osd, Optional<NodeId> node) {}
+  /** The node that has seen a capability, and for which store; empty for its cache. */
+  record Recipient(Optional<OsdId> store, Optional<NodeId> node) {}
 
   private record CacheKey(FileId file, int snapshot, int right) {}
 

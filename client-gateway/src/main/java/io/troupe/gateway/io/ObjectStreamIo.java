@@ -59,7 +59,7 @@ public final class ObjectStreamIo implements ObjectIo {
     }
     ReadRedirectFollower.Master master =
         (r, left) -> sendToMember(osd, node.get(), endpoint.get(), r, memory, left);
-    ObjectRequest setRequest = request.of(osd.set());
+    ObjectRequest setRequest = request.inSet(osd.set());
     // A restricted key is not redirected, because a segment has the blocks of many files.
     return ReadRedirectFollower.appliesTo(request) && !cluster.isLimited()
         ? new ReadRedirectFollower(cluster::view, cluster.topology(), streams)

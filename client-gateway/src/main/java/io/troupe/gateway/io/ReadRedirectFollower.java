@@ -7,6 +7,7 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
@@ -111,7 +112,9 @@ record ReadRedirectFollower(
 
   private ObjectRequest withReferral(
       ObjectRequest request, ReadRedirectRequestFields.Step step, long about) {
-    return request.with(
+    return new ObjectRequest.Read(
+        request.target(),
+        request.extent(),
         Optional.of(new ReadRedirectRequestFields(step, streams.clientId(), about)));
   }
 
@@ -169,14 +172,10 @@ record ReadRedirectFollower(
                     .transfer(
                         replicaEndpoint.get(),
                         withReferral(
-                            new ObjectRequest(
+                            ObjectRequest.of(
                                 ObjectRequest.Kind.READ,
                                 segment,
-                                object,
-                                offset,
-                                (int) into.byteSize(),
-                                0,
-                                0),
+                                new ObjectExtent(object, offset, (int) into.byteSize())),
                             ReadRedirectRequestFields.Step.FETCHES,
                             to.load()),
                         into,

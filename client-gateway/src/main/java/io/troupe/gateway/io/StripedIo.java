@@ -12,15 +12,15 @@ import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.PackedFileOffsetCodec;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -123,24 +123,13 @@ public final class StripedIo {
     Function<ObjectRange, CompletionStage<Result<Long>>> append =
         r ->
             append(
-                new ObjectRequest(
-                    ObjectRequest.Kind.WRITE,
-                    file,
-                    r.object(),
-                    r.offsetInObject(),
-                    r.length(),
-                    truncateEpoch,
-                    xlocs.version(),
-                    Optional.of(
-                        new ObjectRequest.Append(
-                            writer,
-                            number,
-                            r.offsetInRange(),
-                            length,
-                            striping.objectSizeBytes()))),
+                new ObjectRequest.AppendingWrite(
+                    ObjectTarget.live(file, truncateEpoch, xlocs.version()),
+                    new ObjectExtent(r.object(), r.offsetInObject(), r.length()),
+                    new ObjectRequest.Append(
+                        writer, number, r.offsetInRange(), length, striping.objectSizeBytes())),
                 xlocs.first().osdOf(r.object()),
                 memory.asSlice(r.offsetInRange(), r.length()),
-                striping.objectSizeBytes(),
                 observer);
     CompletionStage<Result<Long>> first = append.apply(ranges.getFirst());
     return ranges.size() == 1
@@ -170,14 +159,11 @@ public final class StripedIo {
   }
 
   private CompletionStage<Result<Long>> append(
-      ObjectRequest request,
+      ObjectRequest.AppendingWrite request,
       OsdId osd,
       MemorySegment memory,
-      int objectSizeBytes,
       PartObserver observer) {
-    return map(
-        send(osd, request, memory, observer),
-        t -> PackedFileOffsetCodec.offset(t.end(), objectSizeBytes));
+    return map(send(osd, request, memory, observer), request::assignedOffset);
   }
 
   /**
@@ -205,14 +191,10 @@ public final class StripedIo {
         ObjectRange.of(xlocs.first().striping(), offset, (int) memory.byteSize())) {
       MemorySegment part = memory.asSlice(r.offsetInRange(), r.length());
       ObjectRequest request =
-          new ObjectRequest(
+          ObjectRequest.of(
                   ObjectRequest.Kind.READ,
-                  file,
-                  r.object(),
-                  r.offsetInObject(),
-                  r.length(),
-                  0,
-                  xlocs.version())
+                  ObjectTarget.live(file, 0, xlocs.version()),
+                  new ObjectExtent(r.object(), r.offsetInObject(), r.length()))
               .inSnapshot(snapshot);
       parts.add(
           map(
@@ -254,14 +236,10 @@ public final class StripedIo {
       PartObserver observer) {
     OsdId osd = replica.osdOf(range.object());
     ObjectRequest request =
-        new ObjectRequest(
+        ObjectRequest.of(
             kind,
-            file,
-            range.object(),
-            range.offsetInObject(),
-            range.length(),
-            truncateEpoch,
-            xlocs.version());
+            ObjectTarget.live(file, truncateEpoch, xlocs.version()),
+            new ObjectExtent(range.object(), range.offsetInObject(), range.length()));
     return map(send(osd, request, memory, observer), ObjectIoResult::bytes);
   }
 }

@@ -7,7 +7,9 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.VarHandle;
 import java.time.Instant;
@@ -199,20 +201,20 @@ public final class WriteJournalEntry {
         JAVA_INT,
         FLAGS,
         (request.kind() == ObjectRequest.Kind.PUNCH ? PUNCH : 0)
-            | (request.append().isPresent() ? APPENDED : 0));
+            | (request instanceof ObjectRequest.AppendingWrite ? APPENDED : 0));
     record.set(JAVA_LONG, OSD, osd.uuid().getMostSignificantBits());
     record.set(JAVA_LONG, OSD + Long.BYTES, osd.uuid().getLeastSignificantBits());
   }
 
   public ObjectRequest request(VolumeId volume) {
-    return new ObjectRequest(
+    return ObjectRequest.of(
         isPunch() ? ObjectRequest.Kind.PUNCH : ObjectRequest.Kind.WRITE,
-        new FileId(volume, inode()),
-        record.get(JAVA_LONG, OBJECT),
-        record.get(JAVA_INT, OFFSET),
-        record.get(JAVA_INT, LENGTH),
-        record.get(JAVA_INT, EPOCH),
-        record.get(JAVA_INT, VIEW));
+        ObjectTarget.live(
+            new FileId(volume, inode()), record.get(JAVA_INT, EPOCH), record.get(JAVA_INT, VIEW)),
+        new ObjectExtent(
+            record.get(JAVA_LONG, OBJECT),
+            record.get(JAVA_INT, OFFSET),
+            record.get(JAVA_INT, LENGTH)));
   }
 
   private boolean isPunch() {

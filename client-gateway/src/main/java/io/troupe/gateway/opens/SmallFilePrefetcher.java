@@ -158,8 +158,8 @@ public record SmallFilePrefetcher(
     StripedIo.PartObserver partObserver =
         (osd, request, memory) ->
             answer -> {
-              if (answer instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)
-                  && (t.end() > a.truncateEpoch() || t.firstUnwritten().isPresent())) {
+              if (answer instanceof Result.Ok<ObjectIoResult>(ObjectIoResult.Read t)
+                  && (t.truncateEpoch() > a.truncateEpoch() || t.firstUnwritten().isPresent())) {
                 isDoubtful.set(true);
               }
             };

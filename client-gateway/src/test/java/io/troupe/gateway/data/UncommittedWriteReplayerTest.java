@@ -13,8 +13,10 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.RetryExecutor;
@@ -25,6 +27,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -90,13 +93,14 @@ final class UncommittedWriteReplayerTest {
   }
 
   private boolean write(OpenInode open, long rank) {
-    ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, LENGTH, 0, 1);
+    ObjectRequest request =
+        new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(0, 0, LENGTH));
     Consumer<Result<ObjectIoResult>> answer =
         writeReplayer
             .writeObserver(open)
             .onSent(OSD, request, MemorySegment.ofArray(new byte[LENGTH]));
     boolean isCopied = memory.isHalfFull();
-    answer.accept(Result.ok(new ObjectIoResult(LENGTH, 7, 0, rank)));
+    answer.accept(Result.ok(new ObjectIoResult.Written(LENGTH, 7, rank, false)));
     return isCopied;
   }
 
@@ -113,8 +117,9 @@ final class UncommittedWriteReplayerTest {
   }
 
   private static CompletableFuture<Result<ObjectIoResult>> acceptReplay(ObjectRequest request) {
-    long rank = 1000 + request.rewrite().orElseThrow().order();
-    return CompletableFuture.completedFuture(Result.ok(new ObjectIoResult(LENGTH, 8, 0, rank)));
+    long rank = 1000 + ((ObjectRequest.Replay) request).rewrite().order();
+    return CompletableFuture.completedFuture(
+        Result.ok(new ObjectIoResult.Written(LENGTH, 8, rank, false)));
   }
 
   @Test
@@ -124,7 +129,7 @@ final class UncommittedWriteReplayerTest {
     }
     answers =
         request ->
-            request.rewrite().orElseThrow().order() == 1
+            ((ObjectRequest.Replay) request).rewrite().order() == 1
                 ? CompletableFuture.completedFuture(Result.failed(Errno.EEXIST, "it is taken"))
                 : acceptReplay(request);
 
@@ -174,9 +179,15 @@ final class UncommittedWriteReplayerTest {
     UncommittedWriteReplayer.ReadObserver read = writeReplayer.readObserver(open);
     read.onSent(
             OSD,
-            new ObjectRequest(ObjectRequest.Kind.READ, FILE, 1, 0, LENGTH, 0, 1),
+            ObjectRequest.of(
+                ObjectRequest.Kind.READ,
+                ObjectTarget.live(FILE, 0, 1),
+                new ObjectExtent(1, 0, LENGTH)),
             MemorySegment.NULL)
-        .accept(Result.ok(new ObjectIoResult(LENGTH, incarnation, 0, 0).withUnwrittenAt(0)));
+        .accept(
+            Result.ok(
+                new ObjectIoResult.Read(
+                    LENGTH, incarnation, 0, incarnation != 0, OptionalInt.of(0))));
     return read.isCurrent();
   }
 }

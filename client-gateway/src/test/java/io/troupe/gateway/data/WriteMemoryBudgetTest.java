@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
@@ -54,9 +56,12 @@ final class WriteMemoryBudgetTest {
   private void keep(UncommittedWrites of, int parts) {
     for (int i = 0; i < parts; i++) {
       FileId id = new FileId(new VolumeId(new UUID(0, 1)), 2);
-      ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.WRITE, id, i, 0, PART, 0, 1);
+      ObjectRequest request =
+          new ObjectRequest.Write(ObjectTarget.live(id, 0, 1), new ObjectExtent(i, 0, PART));
       WriteMemoryBudget.Copy copy = memory.reserve(Optional.empty(), PART).orElseThrow();
-      assertThat(of.add(OSD, request, copy, ATTEMPT, new ObjectIoResult(PART, 7, 0, 1 + i)))
+      assertThat(
+              of.add(
+                  OSD, request, copy, ATTEMPT, new ObjectIoResult.Written(PART, 7, 1 + i, false)))
           .isTrue();
     }
   }

@@ -48,6 +48,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -669,19 +670,22 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
           if (r.kind() == ObjectRequest.Kind.READ) {
             memory.copyFrom(range);
             return now(
-                Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, osd.epoch, 0)));
+                Result.ok(
+                    new ObjectIoResult.Read(
+                        r.lengthBytes(), osd.incarnation, osd.epoch, false, OptionalInt.empty())));
           } else if (r.truncateEpoch() < osd.epoch) {
             return now(Result.failed(Errno.EAGAIN, "epoch " + osd.epoch));
-          } else if (r.append().isPresent()) {
-            long end = osd.append(r, r.append().get(), object, memory);
-            return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, end, 0)));
+          } else if (r instanceof ObjectRequest.AppendingWrite part) {
+            long end = osd.append(r, part.append(), object, memory);
+            return now(
+                Result.ok(new ObjectIoResult.Appended(r.lengthBytes(), osd.incarnation, 0, end)));
           } else {
             range.copyFrom(memory);
             if (r.kind() == ObjectRequest.Kind.WRITE) {
               osd.tail.written(r.object(), r.offsetInObject(), r.lengthBytes());
             }
           }
-          return now(Result.ok(new ObjectIoResult(r.lengthBytes(), osd.incarnation, 0, 0)));
+          return now(Result.ok(new ObjectIoResult.Transferred(r.lengthBytes(), osd.incarnation)));
         });
   }
 

@@ -63,7 +63,7 @@ final class MigratedOpenFileTest {
         memory.fill((byte) 0);
       }
       return CompletableFuture.completedFuture(
-          Result.ok(new ObjectIoResult(r.lengthBytes(), lastIncarnation, 0, 0)));
+          Result.ok(new ObjectIoResult.Transferred(r.lengthBytes(), lastIncarnation)));
     }
 
     private <T> CompletionStage<Result<T>> noAnswer() {

@@ -203,8 +203,8 @@ final class WriteBackTest {
                 r ->
                     r.map(
                         t ->
-                            syncsWrites
-                                ? new ObjectIoResult(t.bytes(), t.incarnation(), 1, 0)
+                            syncsWrites && t instanceof ObjectIoResult.Transferred
+                                ? new ObjectIoResult.Written(t.bytes(), t.incarnation(), 0, true)
                                 : t));
   }
 
@@ -497,7 +497,9 @@ final class WriteBackTest {
 
     assertThat(await(flush.flush(open, FlushDurabilityLevel.FSYNC))).isEqualTo(OK);
 
-    assertThat(sent).extracting(s -> s.request().syncs()).containsExactly(true);
+    assertThat(sent)
+        .extracting(s -> s.request() instanceof ObjectRequest.SyncedWrite)
+        .containsExactly(true);
     assertThat(cluster.size).isEqualTo(100);
     assertThat(open.isClean()).isTrue();
   }

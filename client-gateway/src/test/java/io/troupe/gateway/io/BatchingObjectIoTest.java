@@ -7,8 +7,10 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.gateway.fs.SimTimer;
 import java.lang.foreign.MemorySegment;
@@ -24,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class BatchingObjectIoTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 2));
   private static final OsdId OSD = new OsdId(new UUID(3, 4));
-  private static final ObjectIoResult ALONE = new ObjectIoResult(10, 99, 0, 0);
+  private static final ObjectIoResult ALONE = new ObjectIoResult.Transferred(10, 99);
 
   private final List<ObjectRequest> frames = new ArrayList<>();
   private final List<CompletableFuture<Result<ObjectIoResult>>> results = new ArrayList<>();
@@ -48,24 +50,23 @@ final class BatchingObjectIoTest {
             SmallIoBatchCodec.decode(request, memory).members().stream()
                 .map(
                     m ->
-                        Optional.of(new SmallIoBatchCodec.MemberResult(1, 2, 0, MemorySegment.NULL))
+                        Optional.of(SmallIoBatchCodec.MemberResult.written(1, 2))
                             .filter(memberResult -> m.request().file().inode() != 13))
                 .toList());
     memory.copyFrom(reply);
     return CompletableFuture.completedFuture(
-        Result.ok(new ObjectIoResult((int) reply.byteSize(), 0, 0, 0)));
+        Result.ok(new ObjectIoResult.Transferred((int) reply.byteSize(), 0)));
   }
 
   private static boolean isSynced(CompletableFuture<Result<ObjectIoResult>> write) {
-    ObjectRequest any =
-        new ObjectRequest(ObjectRequest.Kind.WRITE, new FileId(VOLUME, 2), 0, 0, 10, 0, 1);
-    return write.resultNow().orThrow().isSynced(any);
+    return write.resultNow().orThrow().isSynced();
   }
 
   private void write(long firstInode, int files) {
     for (long inode = firstInode; inode < firstInode + files; inode++) {
       ObjectRequest request =
-          new ObjectRequest(ObjectRequest.Kind.WRITE, new FileId(VOLUME, inode), 0, 0, 10, 0, 1);
+          new ObjectRequest.Write(
+              ObjectTarget.live(new FileId(VOLUME, inode), 0, 1), new ObjectExtent(0, 0, 10));
       results.add(
           io.transfer(OSD, request, MemorySegment.ofArray(new byte[10]), Duration.ofSeconds(1))
               .toCompletableFuture());

@@ -18,11 +18,13 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.ObjectStreamSettings;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.gateway.ClusterViewFixtures;
 import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
@@ -153,7 +155,7 @@ final class ObjectStreamIoTest {
 
   private static CompletableFuture<Result<ObjectIoResult>> write(
       ObjectStreamIo io, Duration timeout) {
-    var request = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1);
+    var request = new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(0, 0, 1));
     return io.transfer(SET, request, MemorySegment.ofArray(new byte[1]), timeout)
         .toCompletableFuture();
   }

@@ -16,11 +16,13 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.gateway.NodeRegistrationFixtures;
@@ -30,6 +32,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Random;
 import java.util.UUID;
@@ -79,18 +82,20 @@ final class ReadRedirectFollowerTest {
     return new ReadRedirect(
         NEAR,
         5,
-        new ObjectIoResult(LENGTH, 11, 12, 1),
+        new ObjectIoResult.Read(LENGTH, 11, 12, true, OptionalInt.empty()),
         List.of(new ReadRedirect.BlockRun(SEGMENT, FIRST_BLOCK, checksums)));
   }
 
   private void master(ObjectRequest request, MemorySegment payload, ObjectResponder to) {
-    ReadRedirectRequestFields said = request.referral().orElseThrow();
+    ReadRedirectRequestFields said = request.redirect().orElseThrow();
     atMaster.add(said);
     if (said.step() == ReadRedirectRequestFields.Step.ASKS
         && said.about() == ReadRedirectRequestFields.number(NEAR)) {
       to.failed(Errno.EREMOTE, reference().encode());
     } else {
-      to.read(bytes((long) FIRST_BLOCK * ReadRedirect.BLOCK, LENGTH), 11, 12, 1);
+      to.ok(
+          bytes((long) FIRST_BLOCK * ReadRedirect.BLOCK, LENGTH),
+          new ObjectIoResult.Read(LENGTH, 11, 12, true, OptionalInt.empty()));
     }
   }
 
@@ -98,7 +103,7 @@ final class ReadRedirectFollowerTest {
     ReplicaBehavior now = replicaBehavior;
     atReplica.add(now);
     assertThat(request.file()).isEqualTo(ReadRedirect.segment(3, SEGMENT));
-    assertThat(request.referral()).map(ReadRedirectRequestFields::about).contains(5L);
+    assertThat(request.redirect()).map(ReadRedirectRequestFields::about).contains(5L);
     long from = request.object() * ReadRedirect.PART + request.offsetInObject();
     switch (now) {
       case GOOD -> to.ok(bytes(from, request.lengthBytes()), 0);
@@ -198,13 +203,17 @@ final class ReadRedirectFollowerTest {
     Result<ObjectIoResult> result =
         io.transfer(
                 SET,
-                new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, LENGTH, 0, 1),
+                ObjectRequest.of(
+                    ObjectRequest.Kind.READ,
+                    ObjectTarget.live(FILE, 0, 1),
+                    new ObjectExtent(0, 0, LENGTH)),
                 memory,
                 Duration.ofSeconds(10))
             .toCompletableFuture()
             .orTimeout(60, TimeUnit.SECONDS)
             .join();
-    assertThat(result).isEqualTo(Result.ok(new ObjectIoResult(LENGTH, 11, 12, 1)));
+    assertThat(result)
+        .isEqualTo(Result.ok(new ObjectIoResult.Read(LENGTH, 11, 12, true, OptionalInt.empty())));
     return memory.mismatch(bytes((long) FIRST_BLOCK * ReadRedirect.BLOCK, LENGTH)) < 0;
   }
 

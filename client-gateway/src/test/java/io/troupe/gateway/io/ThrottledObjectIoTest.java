@@ -7,8 +7,10 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -21,7 +23,8 @@ import org.junit.jupiter.api.Test;
 
 final class ThrottledObjectIoTest {
   private static final OsdId OSD = new OsdId(new UUID(1, 1));
-  private static final Result<ObjectIoResult> DONE = Result.ok(new ObjectIoResult(1, 1, 0, 0));
+  private static final Result<ObjectIoResult> DONE =
+      Result.ok(new ObjectIoResult.Transferred(1, 1));
 
   private final Queue<CompletableFuture<Result<ObjectIoResult>>> inFlight = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
@@ -56,7 +59,8 @@ final class ThrottledObjectIoTest {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), inode);
     return io.transfer(
             OSD,
-            new ObjectRequest(ObjectRequest.Kind.READ, file, 0, 0, 1, 0, 1),
+            ObjectRequest.of(
+                ObjectRequest.Kind.READ, ObjectTarget.live(file, 0, 1), new ObjectExtent(0, 0, 1)),
             MemorySegment.ofArray(new byte[1]))
         .toCompletableFuture();
   }

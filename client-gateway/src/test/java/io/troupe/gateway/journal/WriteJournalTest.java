@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.gateway.journal.WriteJournalEntry.State;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -48,8 +50,8 @@ final class WriteJournalTest {
   }
 
   private static ObjectRequest request(int offset, int length) {
-    return new ObjectRequest(
-        ObjectRequest.Kind.WRITE, new FileId(VOLUME, 9), 3, offset, length, 4, 5);
+    return new ObjectRequest.Write(
+        ObjectTarget.live(new FileId(VOLUME, 9), 4, 5), new ObjectExtent(3, offset, length));
   }
 
   private WriteJournalEntry buffered(int length) {

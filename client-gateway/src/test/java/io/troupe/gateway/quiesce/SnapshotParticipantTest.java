@@ -17,7 +17,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.snapshot.InformedStores;
 import io.troupe.actors.snapshot.QuiesceStep;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.fs.SimTimer;
@@ -276,7 +278,10 @@ class SnapshotParticipantTest {
         var unused =
             io.transfer(
                 osd,
-                new ObjectRequest(kind, new FileId(VOLUME, 2), 0, 0, 1, 0, 1),
+                ObjectRequest.of(
+                    kind,
+                    ObjectTarget.live(new FileId(VOLUME, 2), 0, 1),
+                    new ObjectExtent(0, 0, 1)),
                 MemorySegment.NULL,
                 Duration.ZERO);
       }

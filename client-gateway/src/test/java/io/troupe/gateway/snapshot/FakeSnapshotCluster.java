@@ -258,6 +258,6 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
       return AsyncResultCombinators.failed(refusal);
     }
     memory.fill((byte) request.object());
-    return AsyncResultCombinators.ok(new ObjectIoResult(request.lengthBytes(), 1, 0, 0));
+    return AsyncResultCombinators.ok(new ObjectIoResult.Transferred(request.lengthBytes(), 1));
   }
 }

@@ -4,11 +4,13 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Map;
@@ -42,7 +44,9 @@ final class InMemoryOsd implements ObjectStreamServer.RequestHandler {
       ObjectRequest.Kind kind,
       long object,
       byte[] bytes) {
-    ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
+    ObjectRequest request =
+        ObjectRequest.of(
+            kind, ObjectTarget.live(FILE, 0, 1), new ObjectExtent(object, 0, bytes.length));
     return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
         instanceof Result.Ok<ObjectIoResult>;
   }

@@ -10,7 +10,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.osd.replicaset.ReplicaSetHost;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -43,7 +43,8 @@ public final class CapabilityVerifier {
     CompletionStage<Result<byte[]>> of(NodeId signer, long number);
   }
 
-  private record CacheKey(String bearer, FileId file, int snapshot, int set, int right) {}
+  private record CacheKey(
+      String bearer, FileId file, int snapshot, Optional<OsdId> store, int right) {}
 
   private record CachedCapability(int view, Instant until) {}
 
@@ -101,9 +102,9 @@ public final class CapabilityVerifier {
     boolean reads =
         request.kind() == ObjectRequest.Kind.READ || request.kind() == ObjectRequest.Kind.CACHE;
     boolean isLimited = untrustedClient.grant().orElseThrow().isLimited();
-    if (request.viewVersion() >= ObjectRequest.COPIES
-        || (ReplicaSetHost.isSegment(request.file())
-            && (isLimited || !reads || request.referral().isEmpty()))) {
+    if (request.target() instanceof ObjectTarget.Migration
+        || (request.target() instanceof ObjectTarget.SetStorage
+            && (isLimited || !reads || request.redirect().isEmpty()))) {
       return Optional.of("has sent a request that is reserved for OSDs");
     }
     if (!isLimited) {
@@ -120,7 +121,7 @@ public final class CapabilityVerifier {
                 untrustedClient.id(),
                 request.file(),
                 request.snapshot(),
-                request.set(),
+                storeOf(request),
                 reads ? PermissionBits.READ : PermissionBits.WRITE));
     if (found.isEmpty() || clock.instant().isAfter(found.get().until())) {
       return Optional.of(
@@ -153,7 +154,7 @@ public final class CapabilityVerifier {
                 secret -> {
                   if (secret instanceof Result.Ok<byte[]>(byte[] bytes)
                       && FileCapabilityToken.isSignedWith(signed, bytes)) {
-                    addToCache(untrustedClient, request.set(), c);
+                    addToCache(untrustedClient, storeOf(request), c);
                     responder.ok(MemorySegment.NULL, 0);
                   } else if (secret instanceof Result.Failed<byte[]> f
                       && f.errno() != Errno.ENOENT) {
@@ -177,8 +178,7 @@ public final class CapabilityVerifier {
       return Optional.of("for another file");
     }
     // A cache holds the objects of any OSD, and serves only reads.
-    if (request.set() != ObjectRequest.CACHE_SET
-        && !c.osds().contains(request.set() == 0 ? self : OsdId.ofSet(request.set()))) {
+    if (!storeOf(request).map(c.osds()::contains).orElse(true)) {
       return Optional.of("for other OSDs");
     }
     if (now.isAfter(c.expiresAt())) {
@@ -189,17 +189,25 @@ public final class CapabilityVerifier {
         : Optional.empty();
   }
 
+  /** Returns the addressed OSD or replica set; empty for the cache. */
+  private Optional<OsdId> storeOf(ObjectRequest request) {
+    int set = request.target().set();
+    return request.target() instanceof ObjectTarget.Cache
+        ? Optional.empty()
+        : Optional.of(set == 0 ? self : OsdId.ofSet(set));
+  }
+
   private synchronized Optional<CachedCapability> find(CacheKey cacheKey) {
     return Optional.ofNullable(cache.get(cacheKey));
   }
 
   /** Caches a capability. One that arrives late does not replace a newer one. */
   private synchronized void addToCache(
-      CertificateSubject untrustedClient, int set, FileCapabilityToken c) {
+      CertificateSubject untrustedClient, Optional<OsdId> store, FileCapabilityToken c) {
     Instant now = clock.instant();
     for (FileId file : c.covered()) {
       for (int right : new int[] {PermissionBits.READ, PermissionBits.WRITE}) {
-        CacheKey cacheKey = new CacheKey(untrustedClient.id(), file, c.snapshot(), set, right);
+        CacheKey cacheKey = new CacheKey(untrustedClient.id(), file, c.snapshot(), store, right);
         if (c.allows(right)
             && find(cacheKey)
                 .filter(s -> s.until().isAfter(c.expiresAt()) && s.view() >= c.view())

@@ -2,7 +2,9 @@ package io.troupe.osd.cache;
 
 import io.troupe.actors.cache.CacheRequest;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 
 /**
  * The place of an object in the cache, which holds one version of it. A capability covers either
@@ -20,9 +22,11 @@ record CacheKey(FileId file, int snapshot, long object) {
   }
 
   /** Returns a request that names this object, for {@link CacheRequest#send}. */
-  ObjectRequest request(int set, int lengthBytes) {
-    return new ObjectRequest(ObjectRequest.Kind.READ, file, object, 0, lengthBytes, 0, 0)
-        .inSnapshot(snapshot)
-        .of(set);
+  ObjectRequest request(int lengthBytes) {
+    return ObjectRequest.of(
+            ObjectRequest.Kind.READ,
+            ObjectTarget.live(file, 0, 0),
+            new ObjectExtent(object, 0, lengthBytes))
+        .inSnapshot(snapshot);
   }
 }

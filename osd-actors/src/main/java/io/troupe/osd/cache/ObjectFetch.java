@@ -246,7 +246,7 @@ final class ObjectFetch {
 
   private CompletionStage<Result<MemorySegment>> sendToPeer(NodeId peer, CacheRequest request) {
     return request
-        .send(wanted.key().request(ObjectRequest.CACHE_SET, 0), environment.to(peer))
+        .send(wanted.key().request(0).inCache(), environment.to(peer))
         .thenApply(
             reply -> {
               if (isUnanswered(reply)) {
@@ -316,7 +316,8 @@ final class ObjectFetch {
   }
 
   private CompletionStage<Result<MemorySegment>> sendToMaster(CacheRequest.Transport master) {
-    ObjectRequest read = wanted.key().request(wanted.store().set(), wanted.version().lengthBytes());
+    ObjectRequest read =
+        wanted.key().request(wanted.version().lengthBytes()).inSet(wanted.store().set());
     if (shared.rules().contains(CacheSafetyRule.FETCH_NAMED_VERSION)) {
       return new CacheRequest.Fetch(wanted.version()).send(read, master);
     }

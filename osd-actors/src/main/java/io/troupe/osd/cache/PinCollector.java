@@ -113,7 +113,7 @@ final class PinCollector {
     inFlight++;
     var unused =
         new CacheRequest.ListVersions(VersionList.PAGE_OBJECTS)
-            .send(page.first().request(page.store().set(), 0), environment.to(master))
+            .send(page.first().request(0).inSet(page.store().set()), environment.to(master))
             .thenAccept(
                 reply -> {
                   inFlight--;

@@ -117,7 +117,7 @@ public final class MigrationClient {
         ? CompletableFuture.completedFuture(
             Result.failed(Errno.ETIMEDOUT, "OSD " + to + " is offline"))
         : w.streams()
-            .transfer(endpoint.get(), request.of(to.set()), memory, TRANSFER_TIMEOUT)
+            .transfer(endpoint.get(), request.inSet(to.set()), memory, TRANSFER_TIMEOUT)
             .thenApply(MigrationClient::masterChangeAsBusy);
   }
 
@@ -146,13 +146,17 @@ public final class MigrationClient {
     Arena arena = Arena.ofShared();
     MemorySegment memory = arena.allocate(length);
     var unused =
-        transfer(from.to(), task.request().with(Optional.empty()), memory)
+        transfer(
+                from.to(),
+                new ObjectRequest.Read(
+                    task.request().target(), task.request().extent(), Optional.empty()),
+                memory)
             .exceptionally(e -> Result.failed(Errno.EIO, String.valueOf(e.getMessage())))
             .thenAccept(
                 result -> {
                   switch (result) {
                     case Result.Ok<ObjectIoResult>(ObjectIoResult t) ->
-                        task.responder().read(memory, from.last().incarnation(), (int) t.end(), 0);
+                        task.responder().ok(memory, t.forwardedBy(from.last().incarnation()));
                     case Result.Failed<ObjectIoResult>(Errno errno, String detail) ->
                         // Clients retry after EBUSY.
                         task.responder()

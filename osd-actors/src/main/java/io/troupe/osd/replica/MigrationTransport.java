@@ -4,7 +4,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationPayload;
@@ -23,7 +25,7 @@ interface MigrationTransport {
    * The transfer of one object to the target.
    *
    * @param ticket is passed back with the result
-   * @param view identifies the attempt to the target
+   * @param attempt the number of the migration's attempt
    * @param urgent it mirrors a change, so clients may be waiting for it
    * @param blocks the blocks to send, or why the object cannot be looked up
    */
@@ -32,7 +34,7 @@ interface MigrationTransport {
       OsdId to,
       long object,
       int truncateEpoch,
-      int view,
+      int attempt,
       boolean urgent,
       Result<MigrationPayload> blocks) {
     int sizeBytes() {
@@ -49,27 +51,15 @@ interface MigrationTransport {
 
     /** The request that reproduces a range at the target. */
     ObjectRequest request(FileId file, MigrationBlockReader.Range range) {
-      if (range.kind() == MigrationBlockReader.Kind.VERSIONS) {
-        return new ObjectRequest(
-            ObjectRequest.Kind.WRITE,
-            file,
-            0,
-            0,
-            (int) range.bytes().byteSize(),
-            truncateEpoch,
-            view | ReplicaMigrationHandler.VERSIONS);
-      }
-      boolean isData = range.kind() == MigrationBlockReader.Kind.DATA;
-      return new ObjectRequest(
-          isData ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.PUNCH,
-          file,
-          object,
-          range.offset(),
-          (int) range.bytes().byteSize(),
-          truncateEpoch,
-          range.kind() == MigrationBlockReader.Kind.LOST
-              ? view | ReplicaMigrationHandler.LOST
-              : view);
+      ObjectTarget copy = new ObjectTarget.Migration(file, 0, truncateEpoch, attempt);
+      int length = (int) range.bytes().byteSize();
+      ObjectExtent extent = new ObjectExtent(object, range.offset(), length);
+      return switch (range.kind()) {
+        case DATA -> new ObjectRequest.Write(copy, extent);
+        case HOLE -> new ObjectRequest.Punch(copy, extent);
+        case LOST -> new ObjectRequest.MarkLost(copy, extent);
+        case VERSIONS -> new ObjectRequest.CopyVersions(copy, ObjectExtent.ofLength(length));
+      };
     }
   }
 

@@ -5,7 +5,9 @@ import io.troupe.actors.cache.CacheRequestCodec;
 import io.troupe.actors.cache.ObjectVersion;
 import io.troupe.actors.cache.VersionList;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
@@ -42,14 +44,10 @@ final class ObjectVersionHandler {
           && request.get() instanceof CacheRequest.Fetch(ObjectVersion version)) {
         ObjectReadPlan range =
             objects.locate(
-                new ObjectRequest(
+                ObjectRequest.of(
                         ObjectRequest.Kind.READ,
-                        r.file(),
-                        r.object(),
-                        0,
-                        version.lengthBytes(),
-                        0,
-                        0)
+                        ObjectTarget.live(r.file(), 0, 0),
+                        new ObjectExtent(r.object(), 0, version.lengthBytes()))
                     .inSnapshot(r.snapshot()));
         if (ObjectVersions.of(range).equals(version)) {
           return Optional.of(range);

@@ -8,6 +8,7 @@ import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
@@ -154,7 +155,7 @@ final class PerFileRequestScheduler {
     } else if (replicaRequestQueue.waiting() >= settings.maxWaiting()) {
       request.refuse(Errno.EBUSY, "too many requests wait for this file");
     } else if (request instanceof ReplicaRequest.ObjectIo(ObjectRequestWithPayload task)
-        && ReplicaMigrationHandler.carriesVersions(task.request().viewVersion())) {
+        && task.request() instanceof ObjectRequest.CopyVersions) {
       if (task.responder().begin()) {
         submit(replicaMigrationHandler.receiveVersions(task));
       }
@@ -304,7 +305,7 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.ObjectIo t when objects.isDeleted() -> refuseDeleted(t);
       case ReplicaRequest.ObjectIo t
           when replicaMigrationHandler.isIncoming()
-              && !ReplicaMigrationHandler.isMigrationWrite(t.task().request().viewVersion()) ->
+              && !(t.task().request().target() instanceof ObjectTarget.Migration) ->
           refuseIncoming(t);
       case ReplicaRequest.ObjectIo t
           when isMigrated() && (!isRead(t.task()) || isCacheRequest(t.task())) ->
@@ -314,7 +315,8 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.ObjectIo t when isCacheRequest(t.task()) ->
           objectVersionHandler.handle(t.task()).ifPresent(range -> startRead(range, t.task()));
       case ReplicaRequest.ObjectIo t when isRead(t.task()) -> read(t.task());
-      case ReplicaRequest.ObjectIo t when t.task().request().syncs() -> writeAndSync(t.task());
+      case ReplicaRequest.ObjectIo t when t.task().request() instanceof ObjectRequest.SyncedWrite ->
+          writeAndSync(t.task());
       case ReplicaRequest.ObjectIo t -> {
         replicaWriteHandler.write(t.task(), replicaCommitScheduler.isFull());
         replicaCommitScheduler.written();
@@ -345,7 +347,7 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.TrimVersions t ->
           replicaCommitScheduler.beginExclusive(t, () -> objects.trimVersions(t.versions()));
       case ReplicaRequest.ReceiveVersions r
-          when replicaMigrationHandler.isStaleMigrationWrite(r.task().request().viewVersion()) ->
+          when replicaMigrationHandler.isStaleMigrationWrite(r.task().request()) ->
           r.refuse(Errno.ESTALE, "the write is from a superseded migration attempt");
       case ReplicaRequest.ReceiveVersions r ->
           replicaCommitScheduler.beginExclusive(
@@ -472,8 +474,8 @@ final class PerFileRequestScheduler {
     try {
       objects.requireKnownEpoch(r.truncateEpoch());
       ObjectReadPlan range = replicaWriteHandler.locate(r);
-      if (r.referral().isPresent()
-          && effects.tryRedirect(range, r.referral().get(), task.responder())) {
+      if (r.redirect().isPresent()
+          && effects.tryRedirect(range, r.redirect().get(), task.responder())) {
         return;
       }
       startRead(range, task);

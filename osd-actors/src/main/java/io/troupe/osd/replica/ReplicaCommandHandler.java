@@ -8,7 +8,6 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
@@ -270,8 +269,7 @@ final class ReplicaCommandHandler {
                   ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes());
               MemorySegment bytes = range.read(scratch);
               if (leadership.serves()) {
-                ObjectIoResult with = range.replyMetadata();
-                answer.read(bytes, with.incarnation(), (int) with.end(), with.sequence());
+                answer.ok(bytes, range.replyMetadata());
               } else {
                 answer.failed(
                     Errno.EREMCHG, NOT_MASTER_MESSAGE); // a new master may have newer data

@@ -10,6 +10,7 @@ import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
@@ -36,20 +37,6 @@ import org.jspecify.annotations.Nullable;
  * OSD. It applies the decisions of {@link MigrationStateMachine} to the file's objects.
  */
 final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEffects {
-  /**
-   * View numbers from this one on mark migration writes from another OSD. Clients use lower ones.
-   */
-  private static final int FIRST_MIGRATION_VIEW = ObjectRequest.COPIES;
-
-  /**
-   * A flag in the view of a copy: the range is lost at the source. It travels in the object stream,
-   * because a message could arrive after a later write to the same blocks.
-   */
-  static final int LOST = FIRST_MIGRATION_VIEW >> 1;
-
-  /** A flag in the view of a copy: the payload is a {@link VersionTransfer}. */
-  static final int VERSIONS = LOST >> 1;
-
   /** A commit that the migration needs. */
   sealed interface MigrationCommit {
     /** Updates the migration state. Reads and writes may run concurrently. */
@@ -186,13 +173,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     replicaRequestQueue.readBegins();
     migrationTransport.copy(
         new MigrationTransport.ObjectTransfer(
-            ticket,
-            target.to(),
-            object,
-            truncateEpoch(),
-            viewOf(target.number()),
-            isUrgent,
-            payload));
+            ticket, target.to(), object, truncateEpoch(), target.number(), isUrgent, payload));
   }
 
   @Override
@@ -221,7 +202,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     return !objects.isDirty() && !objects.needsPurge() && !commits.get().isCommitting();
   }
 
-  /** Turns a write that {@link #carriesVersions} into a request. */
+  /** Turns a write that carries preserved versions into a request. */
   ReplicaRequest.ReceiveVersions receiveVersions(ObjectRequestWithPayload task) {
     return new ReplicaRequest.ReceiveVersions(
         task,
@@ -229,13 +210,9 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
           if (result instanceof Result.Failed<Done>(Errno errno, String detail)) {
             task.responder().failed(errno, detail);
           } else {
-            task.responder().ok(MemorySegment.NULL, objects.incarnation(), 0);
+            task.responder().ok(MemorySegment.NULL, objects.incarnation());
           }
         });
-  }
-
-  static boolean carriesVersions(int view) {
-    return isMigrationWrite(view) && (view & VERSIONS) != 0;
   }
 
   void copyRead() {
@@ -248,25 +225,12 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     migrationTransport.pace(ticket, bytes);
   }
 
-  private static int viewOf(int number) {
-    return FIRST_MIGRATION_VIEW | (number & (VERSIONS - 1));
-  }
-
-  static boolean marksLost(int view) {
-    return isMigrationWrite(view) && (view & LOST) != 0;
-  }
-
-  /** Whether the request comes from another OSD instead of a client. */
-  static boolean isMigrationWrite(int view) {
-    return view >= FIRST_MIGRATION_VIEW;
-  }
-
   /** Whether a write belongs to a superseded migration attempt. */
-  boolean isStaleMigrationWrite(int view) {
-    return isMigrationWrite(view)
+  boolean isStaleMigrationWrite(ObjectRequest request) {
+    return request.target() instanceof ObjectTarget.Migration copy
         && rules.isEnabled(MigrationSafetyRules.Rule.NUMBER_ATTEMPTS)
         && !(objects.migrationState() instanceof MigrationState.Incoming c
-            && viewOf(c.number()) == (view & ~(LOST | VERSIONS)));
+            && copy.isAttempt(c.number()));
   }
 
   @Override

@@ -4,7 +4,9 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.AppendOffsetAllocator;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectReadPlan;
@@ -51,12 +53,14 @@ final class ReplicaWriteHandler {
       return; // the client has seen the request fail, or has retried it
     }
     ObjectRequest r = task.request();
-    if (replicaMigrationHandler.isStaleMigrationWrite(r.viewVersion())) {
+    if (replicaMigrationHandler.isStaleMigrationWrite(r)) {
       task.responder().failed(Errno.ESTALE, "the write is from a superseded migration attempt");
       return;
     }
     Optional<WriteSequenceTracker.ReplayDecision> replayDecision =
-        r.rewrite().map(w -> checkReplay(w, r));
+        r instanceof ObjectRequest.Replay replay
+            ? Optional.of(checkReplay(replay.rewrite(), r))
+            : Optional.empty();
     if (replayDecision.isPresent()
         && !(replayDecision.get() instanceof WriteSequenceTracker.ReplayDecision.Missing)) {
       replyToReplay(task, replayDecision.get());
@@ -82,22 +86,32 @@ final class ReplicaWriteHandler {
           && replayDecision.get()
               instanceof WriteSequenceTracker.ReplayDecision.Missing(var parts)) {
         applyReplay(task, parts);
-      } else if (r.append().isPresent()) {
-        append(task, r.append().get());
+      } else if (r instanceof ObjectRequest.AppendingWrite part) {
+        append(task, part.append());
       } else {
         long rank = writeNow(task, false);
-        // Migration writes are whole blocks and holes are not data, so neither marks the end of the
-        // file.
-        if (!ReplicaMigrationHandler.isMigrationWrite(r.viewVersion())
-            && r.kind() != ObjectRequest.Kind.PUNCH) {
-          tail().written(r.object(), r.offsetInObject(), r.lengthBytes());
+        advanceTail(r, r.offsetInObject(), r.lengthBytes());
+        if (r instanceof ObjectRequest.SyncedWrite synced) {
+          synced.mtime().ifPresent(mtime -> objects.extendSyncedEnd(syncedEnd(r, mtime)));
         }
-        r.mtime().ifPresent(mtime -> objects.extendSyncedEnd(syncedEnd(r, mtime)));
-        task.responder()
-            .ok(MemorySegment.NULL, objects.incarnation(), objects.sequencer().rankForClient(rank));
+        acknowledge(task, objects.sequencer().rankForClient(rank));
       }
     } catch (ObjectStoreException e) {
       task.responder().failed(e.errno(), e.detail());
+    }
+  }
+
+  private void acknowledge(ObjectRequestWithPayload task, long sequence) {
+    ObjectIoResult result =
+        new ObjectIoResult.Written(
+            task.request().lengthBytes(), objects.incarnation(), sequence, false);
+    task.responder().ok(MemorySegment.NULL, result);
+  }
+
+  /** Migration writes are whole blocks and holes are not data, so neither marks the file's end. */
+  private void advanceTail(ObjectRequest r, int offset, int lengthBytes) {
+    if (r.target() instanceof ObjectTarget.File && r.kind() != ObjectRequest.Kind.PUNCH) {
+      tail().written(r.object(), offset, lengthBytes);
     }
   }
 
@@ -117,7 +131,7 @@ final class ReplicaWriteHandler {
   private void put(ObjectRequest r, int offset, MemorySegment bytes) throws ObjectStoreException {
     // First, because a write that fails may still have changed a part of its range.
     replicaMigrationHandler.core().written(r.object(), offset, (int) bytes.byteSize());
-    if (ReplicaMigrationHandler.marksLost(r.viewVersion())) {
+    if (r instanceof ObjectRequest.MarkLost) {
       objects.markLost(r.object(), offset, (int) bytes.byteSize());
     } else if (r.kind() == ObjectRequest.Kind.PUNCH) {
       objects.punch(r.object(), offset, (int) bytes.byteSize());
@@ -164,8 +178,8 @@ final class ReplicaWriteHandler {
     if (replayDecision instanceof WriteSequenceTracker.ReplayDecision.Refused(String why)) {
       task.responder().failed(Errno.EEXIST, why);
     } else {
-      long rank = task.request().rewrite().orElseThrow().applied();
-      task.responder().ok(MemorySegment.NULL, objects.incarnation(), rank);
+      long rank = ((ObjectRequest.Replay) task.request()).rewrite().applied();
+      acknowledge(task, rank);
     }
   }
 
@@ -176,14 +190,14 @@ final class ReplicaWriteHandler {
   private void applyReplay(
       ObjectRequestWithPayload task, List<WriteSequenceTracker.MissingPart> missing)
       throws ObjectStoreException {
-    ObjectRequest r = task.request();
+    ObjectRequest.Replay r = (ObjectRequest.Replay) task.request();
     for (WriteSequenceTracker.MissingPart p : missing) {
       long from = p.offset() - (long) r.offsetInObject();
       put(r, p.offset(), task.payload().asSlice(from, p.lengthBytes()));
-      tail().written(r.object(), p.offset(), p.lengthBytes());
+      advanceTail(r, p.offset(), p.lengthBytes());
     }
-    long rank = writeSequenceTracker.replayed(r.rewrite().orElseThrow(), r.object(), missing);
-    task.responder().ok(MemorySegment.NULL, objects.incarnation(), rank);
+    long rank = writeSequenceTracker.replayed(r.rewrite(), r.object(), missing);
+    acknowledge(task, rank);
   }
 
   // ---- the end of the file
@@ -221,8 +235,10 @@ final class ReplicaWriteHandler {
                     rank[0] = writeNow(task, true);
                   }
                 });
-    task.responder()
-        .appended(place, objects.incarnation(), objects.sequencer().rankForClient(rank[0]));
+    long sequence = objects.sequencer().rankForClient(rank[0]);
+    ObjectIoResult result =
+        new ObjectIoResult.Appended(r.lengthBytes(), objects.incarnation(), sequence, place);
+    task.responder().ok(MemorySegment.NULL, result);
   }
 
   /** Returns the append state built from the writes and appends since the entity started. */

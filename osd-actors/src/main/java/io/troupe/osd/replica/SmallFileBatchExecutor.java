@@ -146,10 +146,7 @@ final class SmallFileBatchExecutor {
     MemorySegment bytes =
         range.read(ThreadLocalReadBuffer.ofThisThread().asSlice(0, range.scratchBytes()));
     return new SmallIoBatchCodec.MemberResult(
-        objects.incarnation(),
-        range.replyMetadata().sequence(),
-        objects.truncateEpoch(),
-        MemorySegment.ofArray(bytes.toArray(ValueLayout.JAVA_BYTE)));
+        range.replyMetadata(), MemorySegment.ofArray(bytes.toArray(ValueLayout.JAVA_BYTE)));
   }
 
   /** Ranks the write as an entity does, so that no replay of an older write overwrites it. */
@@ -196,9 +193,7 @@ final class SmallFileBatchExecutor {
         long rank = objects.sequencer().rankForClient(write.rank());
         outcomes.set(
             write.index(),
-            Optional.of(
-                new SmallIoBatchCodec.MemberResult(
-                    objects.incarnation(), rank, 0, MemorySegment.NULL)));
+            Optional.of(SmallIoBatchCodec.MemberResult.written(objects.incarnation(), rank)));
         write.close();
       } else if (tries > 1
           && commits.get(i).exceptionNow() instanceof StoreException e

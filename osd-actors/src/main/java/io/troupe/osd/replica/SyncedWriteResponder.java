@@ -3,6 +3,7 @@ package io.troupe.osd.replica;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
@@ -32,26 +33,21 @@ final class SyncedWriteResponder implements ObjectResponder {
 
   @Override
   public void ok(MemorySegment bytes, long incarnation) {
-    ok(bytes, incarnation, 0);
+    client.ok(bytes, incarnation);
   }
 
   @Override
-  public void ok(MemorySegment bytes, long incarnation, long rank) {
-    sync = Optional.of(new ReplicaRequest.Sync(false, result -> reply(result, incarnation, rank)));
+  public void ok(MemorySegment bytes, ObjectIoResult result) {
+    sync = Optional.of(new ReplicaRequest.Sync(false, outcome -> reply(outcome, result)));
   }
 
-  private void reply(Result<DataSyncReply> result, long incarnation, long rank) {
-    if (result instanceof Result.Ok<DataSyncReply>(DataSyncReply synced)
-        && synced.incarnation() == incarnation) {
-      client.synced(incarnation, rank);
-    } else {
-      client.ok(MemorySegment.NULL, incarnation, rank);
-    }
-  }
-
-  @Override
-  public void appended(long end, long incarnation) {
-    throw new IllegalStateException("an append request cannot have the sync flag");
+  private void reply(Result<DataSyncReply> outcome, ObjectIoResult write) {
+    boolean isSynced =
+        outcome instanceof Result.Ok<DataSyncReply>(DataSyncReply synced)
+            && synced.incarnation() == write.incarnation();
+    client.ok(
+        MemorySegment.NULL,
+        new ObjectIoResult.Written(write.bytes(), write.incarnation(), write.sequence(), isSynced));
   }
 
   @Override

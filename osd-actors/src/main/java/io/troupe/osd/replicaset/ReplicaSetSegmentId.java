@@ -2,6 +2,7 @@ package io.troupe.osd.replicaset;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirect;
 
 /**
@@ -15,7 +16,7 @@ record ReplicaSetSegmentId(int set, int id) {
    * Shard files follow the segments, so that clients fetch redirected reads from either in the same
    * way.
    */
-  private static final int FIRST_SHARD = 1 << 30;
+  private static final int FIRST_SHARD = ObjectTarget.Shard.FIRST_ID;
 
   /**
    * Returns the id under which a shard file is addressed. File 0 stands for the list of the files.

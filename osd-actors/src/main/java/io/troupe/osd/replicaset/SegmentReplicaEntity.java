@@ -180,7 +180,7 @@ final class SegmentReplicaEntity {
     }
     if (command instanceof ObjectRequestWithPayload t
         && id == CONTROL_SEGMENT
-        && t.request().referral().isEmpty()) {
+        && t.request().redirect().isEmpty()) {
       syncing.execute(() -> handleControlRequest(t));
       return Behaviors.same();
     }
@@ -193,8 +193,8 @@ final class SegmentReplicaEntity {
         return notOpened(context, id, command, e);
       }
     }
-    if (command instanceof ObjectRequestWithPayload t && t.request().referral().isPresent()) {
-      readForClient(t, t.request().referral().get());
+    if (command instanceof ObjectRequestWithPayload t && t.request().redirect().isPresent()) {
+      readForClient(t, t.request().redirect().get());
       return Behaviors.same();
     }
     switch (command) {
@@ -247,8 +247,7 @@ final class SegmentReplicaEntity {
     boolean creates =
         command instanceof ReplicaCommand.Sync
             || (command instanceof ObjectRequestWithPayload t
-                && t.request().kind() == ObjectRequest.Kind.WRITE
-                && t.request().referral().isEmpty());
+                && t.request() instanceof ObjectRequest.Write);
     return creates || disk.has(id) ? Optional.of(disk.openOrCreate(id)) : Optional.empty();
   }
 
@@ -322,7 +321,7 @@ final class SegmentReplicaEntity {
   private void readForClient(ObjectRequestWithPayload task, ReadRedirectRequestFields reader) {
     ObjectRequest r = task.request();
     SegmentFileHandle openFile = file;
-    if (openFile == null || r.kind() != ObjectRequest.Kind.READ) {
+    if (openFile == null) {
       task.responder().failed(Errno.ENOENT, "the segment no longer exists");
       return;
     }

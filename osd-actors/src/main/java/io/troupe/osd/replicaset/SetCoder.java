@@ -146,7 +146,7 @@ final class SetCoder {
    * for the read.
    */
   static Optional<ReadRedirect> redirect(
-      CodedDisk.ShardRuns found, ObjectIoResult reply, ReadLoadBalancer sharing) {
+      CodedDisk.ShardRuns found, ObjectIoResult.Read reply, ReadLoadBalancer sharing) {
     if (!sharing.allowsRedirectTo(found.osd(), System.nanoTime())) {
       return Optional.empty();
     }

@@ -16,9 +16,11 @@ import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaScrubResult;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
 import io.troupe.sharding.ClusterViewCache;
@@ -233,18 +235,18 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
       return CompletableFuture.failedFuture(
           new FsException(Errno.ETIMEDOUT, "OSD " + member + " is unreachable"));
     }
+    ObjectTarget target = ObjectTarget.ofSegmentId(set, segment);
+    ObjectExtent extent =
+        new ObjectExtent(
+            offset / SegmentReplicaEntity.OBJECT_BYTES,
+            (int) (offset % SegmentReplicaEntity.OBJECT_BYTES),
+            (int) memory.byteSize());
     ObjectRequest request =
-        new ObjectRequest(
-                kind,
-                new ReplicaSetSegmentId(set, segment).file(),
-                offset / SegmentReplicaEntity.OBJECT_BYTES,
-                (int) (offset % SegmentReplicaEntity.OBJECT_BYTES),
-                (int) memory.byteSize(),
-                0,
-                0)
-            .with(referral);
+        kind == ObjectRequest.Kind.READ
+            ? new ObjectRequest.Read(target, extent, referral)
+            : new ObjectRequest.Write(target, extent);
     boolean isMark =
-        segment == SegmentReplicaEntity.CONTROL_SEGMENT && kind == ObjectRequest.Kind.WRITE;
+        target instanceof ObjectTarget.MemberStatus && kind == ObjectRequest.Kind.WRITE;
     CompletionStage<Result<ObjectIoResult>> answer =
         streams.transfer(
             endpoint.get(), request, memory, isMark ? SYNC_TIMEOUT : transferTimeout(member));

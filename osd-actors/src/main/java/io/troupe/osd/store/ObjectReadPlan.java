@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.IntStream;
 
 /**
@@ -75,14 +76,15 @@ public record ObjectReadPlan(
   }
 
   /** Returns the metadata of the read's reply. */
-  public ObjectIoResult replyMetadata() {
+  public ObjectIoResult.Read replyMetadata() {
     // Truncates wait for reads.
-    ObjectIoResult reply =
-        new ObjectIoResult(length, owner.incarnation(), owner.truncateEpoch(), 0);
     int unwritten = firstUnwritten();
-    return unwritten < length
-        ? reply.withUnwrittenAt(unwritten)
-        : new ObjectIoResult(length, reply.incarnation(), reply.end(), 1);
+    return new ObjectIoResult.Read(
+        length,
+        owner.incarnation(),
+        owner.truncateEpoch(),
+        true,
+        unwritten < length ? OptionalInt.of(unwritten) : OptionalInt.empty());
   }
 
   private int firstUnwritten() {

@@ -12,9 +12,10 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -73,11 +74,6 @@ final class CapabilityVerifierTest {
     }
 
     @Override
-    public void appended(long end, long incarnation) {
-      throw new AssertionError("nothing is carried out here");
-    }
-
-    @Override
     public void failed(Errno errno, String detail) {
       assertThat(errno).isEqualTo(Errno.EACCES);
     }
@@ -110,7 +106,7 @@ final class CapabilityVerifierTest {
   }
 
   private static ObjectRequest request(ObjectRequest.Kind kind, FileId file, int view) {
-    return new ObjectRequest(kind, file, 0, 0, 1, 0, view);
+    return ObjectRequest.of(kind, ObjectTarget.live(file, 0, view), new ObjectExtent(0, 0, 1));
   }
 
   private boolean admits(CertificateSubject untrustedClient, ObjectRequest request) {
@@ -124,7 +120,7 @@ final class CapabilityVerifierTest {
     ObjectRequest read = request(ObjectRequest.Kind.READ, FILE, 1);
     assertThat(presents(signed)).isTrue();
     assertThat(admits(LIMITED, read)).isTrue();
-    assertThat(admits(LIMITED, read.of(1))).as("of a set").isFalse();
+    assertThat(admits(LIMITED, read.inSet(1))).as("of a set").isFalse();
 
     now = now.plusSeconds(51);
 
@@ -202,9 +198,16 @@ final class CapabilityVerifierTest {
         CertificateSubject.newUntrustedClient("operator", ClientKeyPermissions.ALL);
 
     assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, 1))).isTrue();
-    assertThat(admits(full, request(ObjectRequest.Kind.WRITE, FILE, ObjectRequest.COPIES)))
+    assertThat(
+            admits(
+                full,
+                new ObjectRequest.Write(
+                    new ObjectTarget.Migration(FILE, 0, 0, 0), ObjectExtent.ofLength(1))))
         .isFalse();
-    assertThat(admits(full, request(ObjectRequest.Kind.WRITE, ReadRedirect.segment(1, 1), 0)))
+    assertThat(
+            admits(
+                full,
+                new ObjectRequest.Write(new ObjectTarget.Segment(1, 1), ObjectExtent.ofLength(1))))
         .isFalse();
   }
 
@@ -245,7 +248,7 @@ final class CapabilityVerifierTest {
 
   @Test
   void aCacheNeedsACapabilityForTheSameFileAndSnapshot() {
-    ObjectRequest cached = request(ObjectRequest.Kind.CACHE, FILE, 1).of(ObjectRequest.CACHE_SET);
+    ObjectRequest cached = request(ObjectRequest.Kind.CACHE, FILE, 1).inCache();
     byte[] forOtherOsd =
         new FileCapabilityToken(
                 MRC,
@@ -262,17 +265,16 @@ final class CapabilityVerifierTest {
     assertThat(admits(LIMITED, cached)).isFalse();
 
     capabilityVerifier.admit(
-        request(ObjectRequest.Kind.SHOW, FILE, 0).of(ObjectRequest.CACHE_SET),
+        request(ObjectRequest.Kind.SHOW, FILE, 0).inCache(),
         MemorySegment.ofArray(forOtherOsd),
         new RecordingResponder(LIMITED));
 
     assertThat(
             Stream.of(
                     cached,
-                    cached.inSnapshot(4),
-                    cached.of(0),
-                    request(ObjectRequest.Kind.CACHE, new FileId(FILE.volume(), 18), 1)
-                        .of(ObjectRequest.CACHE_SET))
+                    cached.inSnapshot(4).inCache(),
+                    request(ObjectRequest.Kind.CACHE, FILE, 1),
+                    request(ObjectRequest.Kind.CACHE, new FileId(FILE.volume(), 18), 1).inCache())
                 .map(r -> admits(LIMITED, r)))
         .containsExactly(true, false, false, false);
   }

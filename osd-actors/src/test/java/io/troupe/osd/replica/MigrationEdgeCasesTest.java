@@ -11,8 +11,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.stream.ObjectExtent;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
@@ -137,8 +140,10 @@ final class MigrationEdgeCasesTest {
     }
 
     @Override
-    public void appended(long end, long incarnation) {
-      results.add(Result.ok(end));
+    public void ok(MemorySegment bytes, ObjectIoResult result) {
+      results.add(
+          Result.ok(
+              result instanceof ObjectIoResult.Appended a ? a.position() : result.incarnation()));
     }
 
     @Override
@@ -163,15 +168,10 @@ final class MigrationEdgeCasesTest {
   /** Appends, and returns the position that the OSD reports. */
   private long append(SimMigrationOsd osd, int writer, int offset, byte[] data) {
     ObjectRequest r =
-        new ObjectRequest(
-            ObjectRequest.Kind.WRITE,
-            FILE,
-            0,
-            offset,
-            data.length,
-            0,
-            1,
-            Optional.of(new ObjectRequest.Append(writer, 1, 0, data.length, OBJECT)));
+        new ObjectRequest.AppendingWrite(
+            ObjectTarget.live(FILE, 0, 1),
+            new ObjectExtent(0, offset, data.length),
+            new ObjectRequest.Append(writer, 1, 0, data.length, OBJECT));
     List<Result<Long>> results = new ArrayList<>();
     osd.submit(
         new ReplicaRequest.ObjectIo(
@@ -259,7 +259,7 @@ final class MigrationEdgeCasesTest {
       to.submit(
           new ReplicaRequest.ObjectIo(
               new ObjectRequestWithPayload(
-                  new ObjectRequest(kind, FILE, 0, 0, 1, 0, 1),
+                  ObjectRequest.of(kind, ObjectTarget.live(FILE, 0, 1), new ObjectExtent(0, 0, 1)),
                   MemorySegment.ofArray(new byte[1]),
                   new RecordingResponder(answers))));
       run();
@@ -303,7 +303,8 @@ final class MigrationEdgeCasesTest {
     network.sync.orElseThrow().run();
     run();
     List<Result<Long>> written = new ArrayList<>();
-    ObjectRequest r = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1);
+    ObjectRequest r =
+        new ObjectRequest.Write(ObjectTarget.live(FILE, 0, 1), new ObjectExtent(0, 0, 1));
     from.submit(
         new ReplicaRequest.ObjectIo(
             new ObjectRequestWithPayload(
@@ -378,6 +379,26 @@ final class MigrationEdgeCasesTest {
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ESTALE));
   }
 
+  @Test
+  void aReplayedPunchFreesItsRangeAndDoesNotMoveTheEndOfTheFile() throws Exception {
+    write(from, 1, Optional.empty());
+    from.submit(new ReplicaRequest.Sync(false, Result::orThrow));
+    run();
+    var punch = new ObjectRequest.Punch(ObjectTarget.live(FILE, 0, 1), ObjectExtent.ofLength(4096));
+    submit(from, punch, new byte[4096]).orThrow();
+    long rank = ranks.getLast();
+    from.crash(true);
+    assertThat(extentsOf(from)).hasSize(1);
+
+    submit(from, punch.again(new ObjectRequest.Rewrite(rank, rank, false)), new byte[4096])
+        .orThrow();
+    from.submit(new ReplicaRequest.Sync(false, Result::orThrow));
+    run();
+
+    assertThat(extentsOf(from)).isEmpty();
+    assertThat(append(from, 1, 0, new byte[] {1})).isZero();
+  }
+
   /** A client replays a write whose history the OSD discarded while the file was elsewhere. */
   @Test
   void replayNeverOverwritesDataWrittenAtAnotherOsd() throws Exception {
@@ -420,15 +441,19 @@ final class MigrationEdgeCasesTest {
   private Result<Long> write(
       SimMigrationOsd osd, int value, Optional<ObjectRequest.Rewrite> rewrite) {
     ObjectRequest first =
-        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, osd == from ? 1 : 2);
-    ObjectRequest r = rewrite.map(first::again).orElse(first);
+        new ObjectRequest.Write(
+            ObjectTarget.live(FILE, 0, osd == from ? 1 : 2), new ObjectExtent(0, 0, 1));
+    return submit(osd, rewrite.map(first::again).orElse(first), new byte[] {(byte) value});
+  }
+
+  private Result<Long> submit(SimMigrationOsd osd, ObjectRequest r, byte[] data) {
     List<Result<Long>> results = new ArrayList<>();
     RecordingResponder recordingResponder = new RecordingResponder(results);
     osd.submit(
         new ReplicaRequest.ObjectIo(
             new ObjectRequestWithPayload(
                 r,
-                MemorySegment.ofArray(new byte[] {(byte) value}),
+                MemorySegment.ofArray(data),
                 new ObjectResponder() {
                   @Override
                   public boolean begin() {
@@ -441,14 +466,9 @@ final class MigrationEdgeCasesTest {
                   }
 
                   @Override
-                  public void ok(MemorySegment bytes, long incarnation, long rank) {
-                    ranks.add(rank);
-                    recordingResponder.ok(bytes, incarnation);
-                  }
-
-                  @Override
-                  public void appended(long end, long incarnation) {
-                    recordingResponder.appended(end, incarnation);
+                  public void ok(MemorySegment bytes, ObjectIoResult result) {
+                    ranks.add(result.sequence());
+                    recordingResponder.ok(bytes, result);
                   }
 
                   @Override
@@ -458,5 +478,12 @@ final class MigrationEdgeCasesTest {
                 })));
     run();
     return results.getLast();
+  }
+
+  private List<ReplicaExtents.Extent> extentsOf(SimMigrationOsd osd) {
+    List<Result<ReplicaExtents>> found = new ArrayList<>();
+    osd.submit(new ReplicaRequest.FindExtents(0, found::add));
+    run();
+    return found.getFirst().orThrow().extents();
   }
 }

@@ -13,8 +13,10 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
@@ -480,7 +482,10 @@ final class MigrationSimTest {
 
     private void read(int snapshot, int object, Runnable succeeded) {
       ObjectRequest request =
-          new ObjectRequest(ObjectRequest.Kind.READ, FILE, object, 0, OBJECT, 0, 1)
+          ObjectRequest.of(
+                  ObjectRequest.Kind.READ,
+                  ObjectTarget.live(FILE, 0, 1),
+                  new ObjectExtent(object, 0, OBJECT))
               .inSnapshot(snapshot);
       SimMigrationOsd to = osd(location);
       inFlight.add(
@@ -746,11 +751,6 @@ final class MigrationSimTest {
       }
 
       @Override
-      public void appended(long end, long incarnation) {
-        throw new IllegalStateException("nobody appends");
-      }
-
-      @Override
       public void failed(Errno errno, String detail) {
         then.accept(Result.failed(errno, detail));
       }
@@ -880,8 +880,10 @@ final class MigrationSimTest {
                   then.accept(result);
                 });
         ObjectRequest r =
-            new ObjectRequest(
-                kind, FILE, unit / PER_OBJECT, unit % PER_OBJECT * UNIT, UNIT, epoch, 1);
+            ObjectRequest.of(
+                kind,
+                ObjectTarget.live(FILE, epoch, 1),
+                new ObjectExtent(unit / PER_OBJECT, unit % PER_OBJECT * UNIT, UNIT));
         SimMigrationOsd to = osd(cachedLocation);
         if (!injectsFault()) {
           inFlight.add(

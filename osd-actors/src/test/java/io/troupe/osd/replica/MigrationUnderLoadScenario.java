@@ -11,7 +11,9 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.migration.MigrationStateMachine;
 import io.troupe.osd.migration.OutgoingMigrationRequest;
@@ -280,8 +282,10 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
   }
 
   private ObjectRequest request(ObjectRequest.Kind kind, int unit, int count) {
-    return new ObjectRequest(
-        kind, FILE, unit / PER_OBJECT, unit % PER_OBJECT * UNIT, count * UNIT, epoch, 1);
+    return ObjectRequest.of(
+        kind,
+        ObjectTarget.live(FILE, epoch, 1),
+        new ObjectExtent(unit / PER_OBJECT, unit % PER_OBJECT * UNIT, count * UNIT));
   }
 
   /** Stops the client and compares the file. The given units must read as EIO. */

@@ -31,11 +31,6 @@ final class ObjectCall {
           }
 
           @Override
-          public void appended(long end, long incarnation) {
-            throw new IllegalStateException("the client chooses all offsets");
-          }
-
-          @Override
           public void failed(Errno errno, String detail) {
             then.accept(Result.failed(errno, detail));
           }

@@ -15,8 +15,11 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.stream.ObjectExtent;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
@@ -139,20 +142,17 @@ final class ReplicaEntityTest {
     final CompletableFuture<Integer> truncateEpoch = new CompletableFuture<>();
 
     @Override
-    public void read(MemorySegment answer, long by, int epoch, long rank) {
-      truncateEpoch.complete(epoch);
-      ok(answer, by);
+    public void ok(MemorySegment answer, ObjectIoResult result) {
+      if (result instanceof ObjectIoResult.Read read) {
+        truncateEpoch.complete(read.truncateEpoch());
+      }
+      ok(answer, result.incarnation());
     }
 
     @Override
     public void ok(MemorySegment answer, long by) {
       incarnation.complete(by);
       bytes.complete(answer.toArray(ValueLayout.JAVA_BYTE));
-    }
-
-    @Override
-    public void appended(long end, long by) {
-      ok(MemorySegment.ofArray(new long[] {end}), by);
     }
 
     @Override
@@ -174,7 +174,10 @@ final class ReplicaEntityTest {
     RecordingResponder a = new RecordingResponder();
     replica.tell(
         new ObjectRequestWithPayload(
-            new ObjectRequest(kind, FILE, object, at, length, epoch, 1), payload, a));
+            ObjectRequest.of(
+                kind, ObjectTarget.live(FILE, epoch, 1), new ObjectExtent(object, at, length)),
+            payload,
+            a));
     return a;
   }
 
@@ -261,10 +264,10 @@ final class ReplicaEntityTest {
   private RecordingResponder readAllowingRedirect() {
     RecordingResponder a = new RecordingResponder();
     ObjectRequest request =
-        new ObjectRequest(ObjectRequest.Kind.READ, FILE, 0, 0, 2, 0, 1)
-            .with(
-                Optional.of(
-                    new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, 1, 1)));
+        new ObjectRequest.Read(
+            ObjectTarget.live(FILE, 0, 1),
+            ObjectExtent.ofLength(2),
+            Optional.of(new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.ASKS, 1, 1)));
     replica.tell(new ObjectRequestWithPayload(request, MemorySegment.NULL, a));
     return a;
   }

@@ -1,6 +1,5 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
@@ -81,8 +80,7 @@ final class SimReplicaEntity implements PerFileRequestScheduler.ReplicaEffects {
     try {
       if (answer.begin()) {
         MemorySegment scratch = MemorySegment.ofArray(new byte[range.scratchBytes()]);
-        ObjectIoResult with = range.replyMetadata();
-        answer.read(range.read(scratch), with.incarnation(), (int) with.end(), with.sequence());
+        answer.ok(range.read(scratch), range.replyMetadata());
       }
     } catch (ObjectStoreException e) {
       answer.failed(e.errno(), e.detail());

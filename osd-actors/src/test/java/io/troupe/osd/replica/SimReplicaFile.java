@@ -9,8 +9,10 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.lsm.Durability;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
@@ -279,11 +281,6 @@ final class SimReplicaFile {
     }
 
     @Override
-    public void appended(long end, long incarnation) {
-      ok(MemorySegment.ofArray(new long[] {end}), incarnation);
-    }
-
-    @Override
     public void failed(Errno errno, String detail) {
       if (counts() && errno != Errno.EBUSY && !store.isDead()) {
         assertThat(expected.deleted()).as(detail).isEqualTo(errno == Errno.ESTALE);
@@ -297,14 +294,11 @@ final class SimReplicaFile {
   private void transfer(
       ObjectRequest.Kind kind, int unit, int count, int epoch, byte[] data, Outcome then) {
     ObjectRequest r =
-        new ObjectRequest(
+        ObjectRequest.of(
             kind,
-            id,
-            unit / UNITS_PER_OBJECT,
-            unit % UNITS_PER_OBJECT * UNIT,
-            count * UNIT,
-            epoch,
-            1);
+            ObjectTarget.live(id, epoch, 1),
+            new ObjectExtent(
+                unit / UNITS_PER_OBJECT, unit % UNITS_PER_OBJECT * UNIT, count * UNIT));
     submit(
         new ReplicaRequest.ObjectIo(
             new ObjectRequestWithPayload(

@@ -7,9 +7,11 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.FileDataHandle;
@@ -64,7 +66,8 @@ final class SmallFileBatchExecutorTest {
       byte[] bytes = content(inode, version);
       batch.add(
           new SmallIoBatchCodec.Member(
-              new ObjectRequest(kind, file(inode), 0, 0, bytes.length, 0, 1),
+              ObjectRequest.of(
+                  kind, ObjectTarget.live(file(inode), 0, 1), new ObjectExtent(0, 0, bytes.length)),
               MemorySegment.ofArray(bytes)));
     }
     return batch;
@@ -86,11 +89,6 @@ final class SmallFileBatchExecutorTest {
     @Override
     public void ok(MemorySegment bytes, long incarnation) {
       reply.complete(Result.ok(bytes));
-    }
-
-    @Override
-    public void appended(long end, long incarnation) {
-      throw new AssertionError("a batch does not append");
     }
 
     @Override

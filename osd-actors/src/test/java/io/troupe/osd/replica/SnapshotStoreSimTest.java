@@ -16,7 +16,9 @@ import io.troupe.actors.replica.StoreSnapshotRequest.Measured;
 import io.troupe.actors.replica.StoreSnapshotRequest.Trimmed;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.snapshot.SnapshotSet;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.osd.store.SnapshotRequests;
 import io.troupe.osd.store.VersionId;
@@ -218,14 +220,10 @@ final class SnapshotStoreSimTest {
 
     private static ObjectRequest request(
         ObjectRequest.Kind kind, FileModel file, int first, int units) {
-      return new ObjectRequest(
+      return ObjectRequest.of(
           kind,
-          new FileId(SimSnapshotOsd.VOLUME, file.inode),
-          first / PER_OBJECT,
-          first % PER_OBJECT * UNIT,
-          units * UNIT,
-          file.epoch,
-          1);
+          ObjectTarget.live(new FileId(SimSnapshotOsd.VOLUME, file.inode), file.epoch, 1),
+          new ObjectExtent(first / PER_OBJECT, first % PER_OBJECT * UNIT, units * UNIT));
     }
 
     private void write(FileModel file, int first, int units, boolean punches) throws Exception {

@@ -10,8 +10,10 @@ import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaScrubResult;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replica.ReplicaEntity;
@@ -93,8 +95,7 @@ final class SegmentReplicaEntityTest {
     CompletableFuture<Long> by = new CompletableFuture<>();
     segment.tell(
         new ObjectRequestWithPayload(
-            new ObjectRequest(
-                ObjectRequest.Kind.WRITE, new ReplicaSetSegmentId(1, 1).file(), 0, 0, 4096, 0, 1),
+            new ObjectRequest.Write(ObjectTarget.ofSegmentId(1, 1), new ObjectExtent(0, 0, 4096)),
             MemorySegment.ofArray(new byte[4096]),
             new ObjectResponder() {
               @Override
@@ -104,11 +105,6 @@ final class SegmentReplicaEntityTest {
 
               @Override
               public void ok(MemorySegment bytes, long incarnation) {
-                by.complete(incarnation);
-              }
-
-              @Override
-              public void appended(long end, long incarnation) {
                 by.complete(incarnation);
               }
 
@@ -124,12 +120,11 @@ final class SegmentReplicaEntityTest {
   private CompletableFuture<MemorySegment> read(long load) {
     return ask(
         segment,
-        new ObjectRequest(
-                ObjectRequest.Kind.READ, new ReplicaSetSegmentId(1, 1).file(), 0, 0, 4096, 0, 0)
-            .with(
-                Optional.of(
-                    new ReadRedirectRequestFields(
-                        ReadRedirectRequestFields.Step.FETCHES, 1, load))),
+        new ObjectRequest.Read(
+            new ObjectTarget.Segment(1, 1),
+            ObjectExtent.ofLength(4096),
+            Optional.of(
+                new ReadRedirectRequestFields(ReadRedirectRequestFields.Step.FETCHES, 1, load))),
         MemorySegment.NULL);
   }
 
@@ -152,11 +147,6 @@ final class SegmentReplicaEntityTest {
               }
 
               @Override
-              public void appended(long end, long incarnation) {
-                answer.completeExceptionally(new AssertionError("no write"));
-              }
-
-              @Override
               public void failed(Errno errno, String detail) {
                 answer.completeExceptionally(new FsException(errno, detail));
               }
@@ -167,14 +157,10 @@ final class SegmentReplicaEntityTest {
   private CompletableFuture<MemorySegment> askControlSegment(ObjectRequest.Kind kind, byte[] bytes)
       throws InterruptedException {
     var request =
-        new ObjectRequest(
+        ObjectRequest.of(
             kind,
-            new ReplicaSetSegmentId(1, SegmentReplicaEntity.CONTROL_SEGMENT).file(),
-            0,
-            0,
-            bytes.length,
-            0,
-            0);
+            ObjectTarget.ofSegmentId(1, SegmentReplicaEntity.CONTROL_SEGMENT),
+            new ObjectExtent(0, 0, bytes.length));
     var answer =
         ask(spawn(SegmentReplicaEntity.CONTROL_SEGMENT), request, MemorySegment.ofArray(bytes));
     Objects.requireNonNull(syncing.poll(30, TimeUnit.SECONDS)).run();
@@ -309,8 +295,7 @@ final class SegmentReplicaEntityTest {
     assertThat(write()).succeedsWithin(TIMEOUT);
     disk.inject(SimSegmentDisk.Fault.NO_SPACE, 0);
     var request =
-        new ObjectRequest(
-            ObjectRequest.Kind.WRITE, new ReplicaSetSegmentId(1, 1).file(), 0, 4096, 4096, 0, 1);
+        new ObjectRequest.Write(ObjectTarget.ofSegmentId(1, 1), new ObjectExtent(0, 4096, 4096));
 
     assertThat(ask(segment, request, MemorySegment.ofArray(new byte[4096])))
         .failsWithin(TIMEOUT)

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -940,9 +941,14 @@ class ReplicaSetSimTest {
       MemorySegment memory = MemorySegment.ofArray(new byte[reader.content.length]);
       ReadRedirect.FetchResult fetchResult =
           new ReadRedirect(
-                  node(member), 0, new ObjectIoResult(reader.content.length, 0, 0, 0), reader.to)
+                  node(member),
+                  0,
+                  new ObjectIoResult.Read(reader.content.length, 0, 0, false, OptionalInt.empty()),
+                  reader.to)
               .fetch(
-                  1, (file, o, at, into) -> read(member, (int) file.inode(), o, at, into), memory)
+                  1,
+                  (target, o, at, into) -> read(member, (int) target.file().inode(), o, at, into),
+                  memory)
               .toCompletableFuture()
               .join();
       if (fetchResult == ReadRedirect.FetchResult.RIGHT

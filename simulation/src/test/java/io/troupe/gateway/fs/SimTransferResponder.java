@@ -24,34 +24,15 @@ public record SimTransferResponder(
 
   @Override
   public void ok(MemorySegment bytes, long incarnation) {
-    read(bytes, incarnation, 0, 0);
+    ok(bytes, new ObjectIoResult.Transferred(request.transferred(bytes.byteSize()), incarnation));
   }
 
   @Override
-  public void ok(MemorySegment bytes, long incarnation, long rank) {
-    read(bytes, incarnation, 0, rank);
-  }
-
-  @Override
-  public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
+  public void ok(MemorySegment bytes, ObjectIoResult result) {
     if (bytes.byteSize() > 0 && !reply.isDone()) {
       memory.copyFrom(bytes);
     }
-    int length =
-        request.kind() == ObjectRequest.Kind.BATCH || request.kind() == ObjectRequest.Kind.CACHE
-            ? (int) bytes.byteSize()
-            : request.lengthBytes();
-    reply.complete(Result.ok(new ObjectIoResult(length, incarnation, truncateEpoch, rank)));
-  }
-
-  @Override
-  public void appended(long end, long incarnation) {
-    appended(end, incarnation, 0);
-  }
-
-  @Override
-  public void appended(long end, long incarnation, long rank) {
-    reply.complete(Result.ok(new ObjectIoResult(request.lengthBytes(), incarnation, end, rank)));
+    reply.complete(Result.ok(result));
   }
 
   @Override

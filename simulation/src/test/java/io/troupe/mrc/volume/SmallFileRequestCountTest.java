@@ -162,7 +162,9 @@ final class SmallFileRequestCountTest {
       CompletableFuture<Result<ObjectIoResult>> answer = new CompletableFuture<>();
       events.within(
           1,
-          () -> answer.complete(Result.ok(new ObjectIoResult(execute(request, memory), 1, 0, 0))));
+          () ->
+              answer.complete(
+                  Result.ok(new ObjectIoResult.Transferred(execute(request, memory), 1))));
       return answer;
     }
 
@@ -208,7 +210,7 @@ final class SmallFileRequestCountTest {
       object.copyFrom(member.memory());
     }
     return new SmallIoBatchCodec.MemberResult(
-        1, 0, 0, member.isWrite() ? MemorySegment.NULL : object);
+        new ObjectIoResult.Transferred(0, 1), member.isWrite() ? MemorySegment.NULL : object);
   }
 
   private MemorySegment object(ObjectRequest request) {

@@ -21,6 +21,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.gateway.fs.SimTransferResponder;
 import io.troupe.osd.replica.SimOsd;
@@ -233,7 +234,7 @@ public final class SimCaches {
                 })
             .exceptionally(this::failRun);
     SimTransferResponder observed = new SimTransferResponder(carrier, memory, reply);
-    if (carrier.set() == ObjectRequest.CACHE_SET) {
+    if (carrier.target() instanceof ObjectTarget.Cache) {
       if (request instanceof CacheRequest.Fetch && machine(osd).areFetchesHung) {
         return;
       }

@@ -232,12 +232,12 @@ public final class SimMigrationTransport implements MigrationTransport {
     MemorySegment memory = MemorySegment.ofArray(new byte[task.request().lengthBytes()]);
     transfer(
         where.to(),
-        task.request().with(Optional.empty()),
+        new ObjectRequest.Read(task.request().target(), task.request().extent(), Optional.empty()),
         memory,
         result -> {
           switch (result) {
             case Result.Ok<ObjectIoResult>(ObjectIoResult read) ->
-                task.responder().read(memory, where.last().incarnation(), (int) read.end(), 0);
+                task.responder().ok(memory, read.forwardedBy(where.last().incarnation()));
             case Result.Failed<ObjectIoResult> f ->
                 task.responder()
                     .failed(f.errno() == Errno.ETIMEDOUT ? Errno.EBUSY : f.errno(), f.detail());

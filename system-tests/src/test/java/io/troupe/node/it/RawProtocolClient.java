@@ -9,13 +9,16 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamSettings;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.compat.LegacyFallbackNodeDialer;
 import io.troupe.gateway.rpc.ClientConnectionDependencies;
@@ -144,7 +147,7 @@ final class RawProtocolClient implements AutoCloseable {
         () ->
             streams.transfer(
                 osd,
-                new ObjectRequest(kind, file, 0, 0, bytes.length, 0, view),
+                ObjectRequest.of(kind, targetOf(file, view), ObjectExtent.ofLength(bytes.length)),
                 MemorySegment.ofArray(bytes),
                 LIMIT),
         Errno.ETIMEDOUT);
@@ -155,5 +158,12 @@ final class RawProtocolClient implements AutoCloseable {
     streams.close();
     port.close();
     system.terminate();
+  }
+
+  private static ObjectTarget targetOf(FileId file, int view) {
+    OsdId owner = new OsdId(file.volume().uuid());
+    return owner.isSet()
+        ? ObjectTarget.ofSegmentId(owner.set(), (int) file.inode())
+        : ObjectTarget.live(file, 0, view);
   }
 }
