@@ -75,6 +75,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /**
    * Creates a file system that replays the writes that OSDs lose.
    *
+   * @param retry the retry policy for busy OSDs and files that are being truncated
+   * @param session receives the session's events; must not be shared, since each instance reports
+   *     its own opens
    * @param memory the budget that all volumes of the client share
    */
   public VolumeFileSystem(

@@ -169,6 +169,12 @@ final class WriteSequenceTracker {
 
   private UnwrittenBytes unwritten;
 
+  /**
+   * Restores the state of a replica that was just opened.
+   *
+   * @param note the state in the last commit; empty if there is none
+   * @param isLast no later commit can have happened
+   */
   WriteSequenceTracker(
       Optional<byte[]> note,
       long incarnation,
