@@ -54,25 +54,6 @@ public record RequestAttemptContext(
         seen);
   }
 
-  /** Creates an attempt of a client without delegations. */
-  public RequestAttemptContext(
-      OperationId operation,
-      boolean isRetry,
-      long incarnation,
-      long deadlineMicros,
-      Optional<MetadataDurability> durability) {
-    this(
-        operation,
-        isRetry,
-        incarnation,
-        deadlineMicros,
-        durability,
-        0,
-        false,
-        Optional.empty(),
-        List.of());
-  }
-
   /** Returns a copy for a delegation holder. */
   public RequestAttemptContext heldBy(long by, boolean wantsExclusive) {
     return new RequestAttemptContext(
@@ -85,17 +66,6 @@ public record RequestAttemptContext(
         wantsExclusive,
         requester,
         sightings);
-  }
-
-  /** Creates an attempt without a durability. */
-  public RequestAttemptContext(
-      OperationId operation, boolean isRetry, long incarnation, long deadlineMicros) {
-    this(operation, isRetry, incarnation, deadlineMicros, Optional.empty());
-  }
-
-  /** Creates an attempt without any optional field. */
-  public RequestAttemptContext(OperationId operation, boolean isRetry) {
-    this(operation, isRetry, 0, 0);
   }
 
   /** Whether the deadline has passed. */

@@ -525,7 +525,11 @@ public final class MetadataRpcClient {
                   asked.getAndSet(true),
                   s.incarnation(),
                   s.micros(deadlineNanos(begunAwake)),
-                  Optional.of(durability.get()));
+                  Optional.of(durability.get()),
+                  0,
+                  false,
+                  Optional.empty(),
+                  List.of());
           held.ifPresent(h -> h.beforeAttempt(next));
           return ask.apply(
               isWatched(partition.volume())

@@ -445,7 +445,16 @@ public final class NamespaceWriter {
     return operation.isPresent()
         ? applyOnce(
             // Only a commit is stored here; the coordinator handles all other outcomes.
-            new RequestAttemptContext(operation.get(), false),
+            new RequestAttemptContext(
+                operation.get(),
+                false,
+                0,
+                0,
+                Optional.empty(),
+                0,
+                false,
+                Optional.empty(),
+                List.of()),
             ReplyCacheCodec.DECIDED,
             n -> transactions().decide(id, operations, decision, answer))
         : transactions().decide(id, operations, decision, answer);

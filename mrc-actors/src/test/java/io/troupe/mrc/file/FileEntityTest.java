@@ -26,6 +26,7 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.sharding.ShardedEntityIds;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -242,7 +243,7 @@ final class FileEntityTest {
   // ---- truncates
 
   private final RequestAttemptContext attempt =
-      new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), false);
+      VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, 1), false);
 
   private void truncate(long size) {
     entity.tell(
@@ -329,7 +330,7 @@ final class FileEntityTest {
 
   @Test
   void truncateCommittedBeforeOsdOutageSucceeds() {
-    RequestAttemptContext again = new RequestAttemptContext(attempt.operation(), true);
+    RequestAttemptContext again = VolumeCommandFixtures.attempt(attempt.operation(), true);
     for (boolean wasCommitted : new boolean[] {false, true}) {
       entity.tell(
           new FileCommand.Truncate(

@@ -17,11 +17,11 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.mrc.PartitionKeyRanges;
+import io.troupe.mrc.VolumeCommandFixtures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -217,7 +217,7 @@ class PartitionRangesTest {
           case RELEASE -> n.unlinks().releaseOrphan(x);
           case ONCE ->
               n.applyOnce(
-                  new RequestAttemptContext(id, op.y() > 2),
+                  VolumeCommandFixtures.attempt(id, op.y() > 2),
                   ReplyCacheCodec.ATTRIBUTES,
                   change -> change.creates().makeDirectory(x, name, 0755, Caller.ROOT));
           case FORGET -> n.expireOutcomes(Optional.empty(), 1_003, 2);

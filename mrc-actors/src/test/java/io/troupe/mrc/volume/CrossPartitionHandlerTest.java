@@ -21,10 +21,10 @@ import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.ShardedEntityIds;
@@ -235,7 +235,7 @@ final class CrossPartitionHandlerTest {
         .<Done>askOk(
             r ->
                 new VolumeCommand.Once(
-                    new RequestAttemptContext(id, false), rename(near, "f", far, "g", r)));
+                    VolumeCommandFixtures.attempt(id, false), rename(near, "f", far, "g", r)));
     CreateFileReply next =
         of(near)
             .askOk(
@@ -246,7 +246,7 @@ final class CrossPartitionHandlerTest {
         .<Done>askOk(
             r ->
                 new VolumeCommand.Once(
-                    new RequestAttemptContext(id, true), rename(near, "f", far, "g", r)));
+                    VolumeCommandFixtures.attempt(id, true), rename(near, "f", far, "g", r)));
 
     assertThat(lookup(far, "g").orThrow().inode()).isEqualTo(file.file().attributes().inode());
     assertThat(lookup(near, "f").orThrow().inode()).isEqualTo(next.file().attributes().inode());
@@ -258,13 +258,17 @@ final class CrossPartitionHandlerTest {
 
     Attributes made =
         at(0)
-            .askOk(r -> new VolumeCommand.Once(new RequestAttemptContext(id, false), makeAgain(r)));
+            .askOk(
+                r ->
+                    new VolumeCommand.Once(VolumeCommandFixtures.attempt(id, false), makeAgain(r)));
 
     assertThat(PartitionId.numberOf(made.inode())).isEqualTo(1);
     assertThat(
             at(0)
                 .<Attributes>askOk(
-                    r -> new VolumeCommand.Once(new RequestAttemptContext(id, true), makeAgain(r))))
+                    r ->
+                        new VolumeCommand.Once(
+                            VolumeCommandFixtures.attempt(id, true), makeAgain(r))))
         .isEqualTo(made);
   }
 
@@ -273,7 +277,7 @@ final class CrossPartitionHandlerTest {
     OperationId id = new OperationId(new UUID(3, 3), 4, 1);
     at(0)
         .<Attributes>askOk(
-            r -> new VolumeCommand.Once(new RequestAttemptContext(id, false), makeGone(r)));
+            r -> new VolumeCommand.Once(VolumeCommandFixtures.attempt(id, false), makeGone(r)));
     at(0)
         .<Done>askOk(
             r -> new VolumeCommand.RemoveDirectory(FileId.ROOT_INODE, Name.of("b-gone"), r));
@@ -281,7 +285,7 @@ final class CrossPartitionHandlerTest {
     at(0)
         .<Attributes>assertRefused(
             Errno.ENOENT,
-            r -> new VolumeCommand.Once(new RequestAttemptContext(id, true), makeGone(r)));
+            r -> new VolumeCommand.Once(VolumeCommandFixtures.attempt(id, true), makeGone(r)));
   }
 
   private static VolumeCommand.MakeDirectory makeGone(ActorRef<Result<Attributes>> replyTo) {

@@ -15,6 +15,7 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -298,7 +299,7 @@ final class CrossPartitionSim implements DirectoryPlacement {
   }
 
   private RequestAttemptContext attempt(OperationId id, boolean again) {
-    return new RequestAttemptContext(id, again, 0, deadlines.getOrDefault(id, 0L) * 1_000);
+    return VolumeCommandFixtures.attempt(id, again, 0, deadlines.getOrDefault(id, 0L) * 1_000);
   }
 
   private void attempt(RequestAttemptContext attempt, SimNamespaceChange op, Runnable then) {
@@ -412,7 +413,8 @@ final class CrossPartitionSim implements DirectoryPlacement {
   Result<Long> ask(CrossPartitionChange crossPartitionChange) {
     SimNamespaceChange op = new SimNamespaceChange.CrossPartition(crossPartitionChange);
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, requested.size() + 1), false);
+        VolumeCommandFixtures.attempt(
+            new OperationId(new UUID(1, 1), 0, requested.size() + 1), false);
     requested.put(attempt.operation(), op);
     List<Result<Long>> answers = new ArrayList<>();
     partitions

@@ -18,7 +18,6 @@ import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.VolumeCommandFixtures;
@@ -63,7 +62,7 @@ final class ExactlyOnceRetryTest {
 
   private static VolumeCommand once(int slot, long number, VolumeCommand.Repeatable change) {
     return new VolumeCommand.Once(
-        new RequestAttemptContext(new OperationId(CLIENT, slot, number), false), change);
+        VolumeCommandFixtures.attempt(new OperationId(CLIENT, slot, number), false), change);
   }
 
   /** Marks the request as a retry. */
@@ -72,7 +71,7 @@ final class ExactlyOnceRetryTest {
     return r -> {
       VolumeCommand.Once once = (VolumeCommand.Once) first.apply(r);
       return new VolumeCommand.Once(
-          new RequestAttemptContext(once.attempt().operation(), true), once.command());
+          VolumeCommandFixtures.attempt(once.attempt().operation(), true), once.command());
     };
   }
 
@@ -147,7 +146,8 @@ final class ExactlyOnceRetryTest {
     return r -> {
       VolumeCommand.Once once = (VolumeCommand.Once) change.apply(r);
       return new VolumeCommand.Once(
-          new RequestAttemptContext(once.attempt().operation(), false, 0, micros), once.command());
+          VolumeCommandFixtures.attempt(once.attempt().operation(), false, 0, micros),
+          once.command());
     };
   }
 

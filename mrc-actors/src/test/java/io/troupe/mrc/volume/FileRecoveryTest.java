@@ -14,8 +14,8 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingTruncate;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.mrc.MrcNodeFixture;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.file.FileState;
 import io.troupe.mrc.file.UnfinishedFileWork;
@@ -72,7 +72,7 @@ final class FileRecoveryTest {
 
   @Test
   void truncateFinishesUnaskedAfterACrash() {
-    var attempt = new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), false);
+    var attempt = VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, 1), false);
     file.tell(
         new FileCommand.Truncate(
             attempt, 0, Optional.empty(), 0, node.system().ignoreRef(), Optional.empty(), 0));

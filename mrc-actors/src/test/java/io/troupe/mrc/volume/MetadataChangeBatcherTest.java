@@ -12,9 +12,9 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -211,7 +211,7 @@ final class MetadataChangeBatcherTest {
 
   private void ask(int slot, String name, boolean again) {
     batches.ask(
-        new RequestAttemptContext(new OperationId(new UUID(9, 9), slot, 1), again),
+        VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), slot, 1), again),
         n -> n.creates().makeDirectory(FileId.ROOT_INODE, Name.of(name), 0755, Caller.ROOT),
         answers::add);
   }

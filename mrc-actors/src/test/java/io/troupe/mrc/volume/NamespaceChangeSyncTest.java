@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ProtocolVersions;
@@ -48,7 +49,16 @@ final class NamespaceChangeSyncTest {
     OperationId id = new OperationId(new UUID(1, client), 0, 1);
     node.process.server.handle(
         new VolumeCommand.Once(
-            new RequestAttemptContext(id, false, 0, 0, Optional.of(MetadataDurability.INTERVAL)),
+            new RequestAttemptContext(
+                id,
+                false,
+                0,
+                0,
+                Optional.of(MetadataDurability.INTERVAL),
+                0,
+                false,
+                Optional.empty(),
+                List.of()),
             new VolumeCommand.MakeNode(
                 ROOT,
                 volume.name(),

@@ -116,7 +116,7 @@ final class PartitionOpenFileTrackerTest {
 
   private long createOnce(boolean isRetry, TestProbe<SessionEvent> session) {
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), isRetry, 0, 0);
+        VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, 1), isRetry, 0, 0);
     return volume
         .<CreateFileReply>askOk(
             r ->

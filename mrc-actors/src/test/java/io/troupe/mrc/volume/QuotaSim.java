@@ -357,7 +357,11 @@ final class QuotaSim {
               false,
               incarnation,
               0,
-              Optional.of(MetadataDurability.INTERVAL));
+              Optional.of(MetadataDurability.INTERVAL),
+              0,
+              false,
+              Optional.empty(),
+              List.of());
       VolumeCommand.Writer returning = new VolumeCommand.Writer(file, id, number);
       cluster.<Attributes>ask(
           file,

@@ -133,7 +133,7 @@ final class QuotasAndAuditTest {
 
     for (int i = 0; i < 3; i++) {
       RequestAttemptContext attempt =
-          new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, 1), i > 0);
+          VolumeCommandFixtures.attempt(new OperationId(new UUID(1, 1), 0, 1), i > 0);
       cluster
           .node(0)
           .process

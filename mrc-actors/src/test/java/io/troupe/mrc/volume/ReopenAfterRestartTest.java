@@ -23,6 +23,7 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.SessionOpenCountFixtures;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.read.LsmMetadataReader;
 import io.troupe.testkit.TestConditionPoller;
@@ -145,11 +146,11 @@ final class ReopenAfterRestartTest {
   void firstAttemptAfterItsRetryOpensNothing() {
     TestProbe<SessionEvent> session = node.probe();
     OperationId id = new OperationId(new UUID(9, 9), 0, 1);
-    long a = createOnce(new RequestAttemptContext(id, true), session);
+    long a = createOnce(VolumeCommandFixtures.attempt(id, true), session);
     clients.close(a, session);
     volume.restart();
 
-    assertThat(createOnce(new RequestAttemptContext(id, false), session)).isEqualTo(a);
+    assertThat(createOnce(VolumeCommandFixtures.attempt(id, false), session)).isEqualTo(a);
     volume.endGracePeriod();
     clients.unlink("a");
 
@@ -169,7 +170,8 @@ final class ReopenAfterRestartTest {
         Errno.EAGAIN,
         r ->
             new VolumeCommand.Once(
-                new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, 1), true, first, 0),
+                VolumeCommandFixtures.attempt(
+                    new OperationId(new UUID(9, 9), 0, 1), true, first, 0),
                 new VolumeCommand.OpenFile(a, session.ref(), r)));
     volume.endGracePeriod();
     clients.unlink("a");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.RequestAttemptContext;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import java.time.Instant;
 import java.util.Optional;
@@ -19,7 +19,7 @@ final class RetryDeduplicatorTest {
 
   private static QueuedMetadataChange<Done> attempt(boolean again) {
     return QueuedMetadataChange.<Done>reclaiming(n -> Result.ok(Done.DONE), r -> {})
-        .once(new RequestAttemptContext(ID, again), ReplyCacheCodec.DONE);
+        .once(VolumeCommandFixtures.attempt(ID, again), ReplyCacheCodec.DONE);
   }
 
   @Test

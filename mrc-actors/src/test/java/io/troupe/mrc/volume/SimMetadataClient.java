@@ -5,6 +5,7 @@ import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.history.RecordedCall;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -142,7 +143,7 @@ final class SimMetadataClient {
         isRetry && sim.isEnabled(ReplicatedPartitionSafetyRule.REMEMBER_WHAT_CHANGED_NOTHING);
     isRetry = true;
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(uuid, 0, number), again, incarnation, 0);
+        VolumeCommandFixtures.attempt(new OperationId(uuid, 0, number), again, incarnation, 0);
     SimMrcMachine to = sim.machine(target);
     Consumer<String> answers =
         answer -> {

@@ -5,8 +5,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.TransactionId;
-import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.VolumeCommandFixtures;
 import java.util.Optional;
 
 /** A deliberate bug in the transaction protocol, which the simulation must detect. */
@@ -41,7 +41,7 @@ enum TwoPhaseCommitMutant {
       case VolumeCommand.Once c when this == IGNORES_DEADLINES ->
           to.process.ask(
               new VolumeCommand.Once(
-                  new RequestAttemptContext(c.attempt().operation(), c.attempt().again()),
+                  VolumeCommandFixtures.attempt(c.attempt().operation(), c.attempt().again()),
                   c.command()));
       case VolumeCommand.Climb c when this == CLIMBS_NOT ->
           c.replyTo().tell(Result.ok(new AncestorWalkResult.To(FileId.ROOT_INODE)));

@@ -149,7 +149,7 @@ final class VolumeDurabilityTest {
     volume.<Attributes>askOk(
         r ->
             new VolumeCommand.Once(
-                new RequestAttemptContext(new OperationId(CLIENT, 1, 1), false),
+                VolumeCommandFixtures.attempt(new OperationId(CLIENT, 1, 1), false),
                 new VolumeCommand.Durable(report(file, 10, r))));
     assertThat(syncs()).isEqualTo(syncs + 1);
 
@@ -257,7 +257,15 @@ final class VolumeDurabilityTest {
     long before = syncs();
     RequestAttemptContext attempt =
         new RequestAttemptContext(
-            new OperationId(CLIENT, 2, ++changes), false, 0, 0, clientDurability);
+            new OperationId(CLIENT, 2, ++changes),
+            false,
+            0,
+            0,
+            clientDurability,
+            0,
+            false,
+            Optional.empty(),
+            List.of());
     volume.<Attributes>askOk(r -> new VolumeCommand.Once(attempt, report(file, changes, r)));
     return syncs() - before;
   }

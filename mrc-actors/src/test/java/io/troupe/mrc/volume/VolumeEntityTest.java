@@ -349,7 +349,7 @@ final class VolumeEntityTest {
       long number, long inode, FileTime written, ActorRef<Result<Attributes>> replyTo) {
     long until = ChronoUnit.MICROS.between(Instant.EPOCH, VolumeEntityFixture.NOW.plusSeconds(9));
     return new VolumeCommand.Once(
-        new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, number), false, 0, until),
+        VolumeCommandFixtures.attempt(new OperationId(new UUID(1, 1), 0, number), false, 0, until),
         VolumeCommandFixtures.reportSize(inode, 0, 100, written, false, replyTo));
   }
 
@@ -382,7 +382,7 @@ final class VolumeEntityTest {
   }
 
   private static RequestAttemptContext attempt(long number) {
-    return new RequestAttemptContext(new OperationId(new UUID(9, 9), 0, number), false);
+    return VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, number), false);
   }
 
   private ReplicaCommand.Truncate expectOsdTruncate(int epoch, long size) {

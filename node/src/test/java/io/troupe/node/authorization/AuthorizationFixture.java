@@ -11,6 +11,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,7 +26,16 @@ import scala.runtime.BoxedUnit;
 final class AuthorizationFixture {
   static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
   static final RequestAttemptContext ATTEMPT =
-      new RequestAttemptContext(new OperationId(new UUID(1, 1), 0, 1), false);
+      new RequestAttemptContext(
+          new OperationId(new UUID(1, 1), 0, 1),
+          false,
+          0,
+          0,
+          Optional.empty(),
+          0,
+          false,
+          Optional.empty(),
+          List.of());
 
   private AuthorizationFixture() {}
 

@@ -159,7 +159,16 @@ final class AuthorizationPluginTest {
       long first,
       List<BufferedMetadataChange> changes) {
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(UUID.randomUUID(), 0, 1), false);
+        new RequestAttemptContext(
+            new OperationId(UUID.randomUUID(), 0, 1),
+            false,
+            0,
+            0,
+            Optional.empty(),
+            0,
+            false,
+            Optional.empty(),
+            List.of());
     return client
         .<WriteBackBatchAck>request(
             directory,

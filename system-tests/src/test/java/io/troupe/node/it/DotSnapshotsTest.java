@@ -33,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -174,7 +175,16 @@ final class DotSnapshotsTest {
     ClientCalls.get(fixture.home.makeDirectory("/legacy"));
     FileId directory = fixture.file("/legacy");
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(UUID.randomUUID(), 0, 1), false);
+        new RequestAttemptContext(
+            new OperationId(UUID.randomUUID(), 0, 1),
+            false,
+            0,
+            0,
+            Optional.empty(),
+            0,
+            false,
+            Optional.empty(),
+            List.of());
     try (RawProtocolClient older = new RawProtocolClient(fixture.cluster.head(), adminKey)) {
       older
           .<Attributes>request(

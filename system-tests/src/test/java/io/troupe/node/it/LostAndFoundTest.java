@@ -59,7 +59,16 @@ final class LostAndFoundTest {
             Optional.of(reserved.places().getFirst()),
             Optional.empty());
     RequestAttemptContext attempt =
-        new RequestAttemptContext(new OperationId(UUID.randomUUID(), 0, 1), false);
+        new RequestAttemptContext(
+            new OperationId(UUID.randomUUID(), 0, 1),
+            false,
+            0,
+            0,
+            Optional.empty(),
+            0,
+            false,
+            Optional.empty(),
+            List.of());
     TestConditionPoller.holds(
         "the file is set aside",
         MultiTenantClusterFixture.LIMIT,
