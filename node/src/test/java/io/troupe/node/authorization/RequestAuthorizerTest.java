@@ -37,7 +37,6 @@ import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.SessionOpenCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
-import io.troupe.gateway.SessionOpenCountFixtures;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
 import java.time.Duration;
 import java.util.HashMap;
@@ -224,7 +223,7 @@ final class RequestAuthorizerTest {
     file(5, ROOT, 0600, OWN, OWN);
     List<SessionOpenCount> all =
         LongStream.of(3, 4, 5, 6)
-            .mapToObj(inode -> SessionOpenCountFixtures.create(inode, 1, true))
+            .mapToObj(inode -> new SessionOpenCount(inode, 1, true, true))
             .toList();
 
     VolumeCommand passed =
