@@ -18,12 +18,10 @@ import scala.concurrent.Future;
  * changes only the Scala interface, through which Pekko's persistent behaviours call a plugin.
  */
 public final class ReplicaPersistDroppingPlugin
-    implements DurableStateStoreProvider, DurableStateUpdateStore<Object> {
-  private final LsmDurableStateStoreProvider real;
-
-  /** Called by Pekko. */
+    extends PersistDroppingPlugin {
+/** Called by Pekko. */
   public ReplicaPersistDroppingPlugin(ExtendedActorSystem system, Config config) {
-    real = new LsmDurableStateStoreProvider(system, config);
+    super(system, config, ReplicaStateMapping.ENTITY_TYPE);
   }
 
   static String recoveryLine(String id, ReplicaState state) {
@@ -31,18 +29,8 @@ public final class ReplicaPersistDroppingPlugin
   }
 
   @Override
-  public DurableStateUpdateStore<Object> scaladslDurableStateStore() {
-    return this;
-  }
-
-  @Override
-  public LsmDurableStateStore javadslDurableStateStore() {
-    return real.javadslDurableStateStore();
-  }
-
-  @Override
   public Future<GetObjectResult<Object>> getObject(String id) {
-    return real.scaladslDurableStateStore()
+    return super
         .getObject(id)
         .map(
             found -> {
@@ -54,21 +42,4 @@ public final class ReplicaPersistDroppingPlugin
             ExecutionContext.fromExecutor(Runnable::run));
   }
 
-  @Override
-  public Future<Done> upsertObject(String id, long revision, Object value, String tag) {
-    return id.startsWith(ReplicaStateMapping.ENTITY_TYPE + "|")
-        ? Future.successful(Done.getInstance())
-        : real.scaladslDurableStateStore().upsertObject(id, revision, value, tag);
   }
-
-  @Override
-  @SuppressWarnings("deprecation") // part of the trait
-  public Future<Done> deleteObject(String id) {
-    return real.scaladslDurableStateStore().deleteObject(id);
-  }
-
-  @Override
-  public Future<Done> deleteObject(String id, long revision) {
-    return real.scaladslDurableStateStore().deleteObject(id, revision);
-  }
-}
