@@ -423,14 +423,6 @@ public final class Entities {
                 .orElseGet(() -> unavailable("the MRC of file " + file)));
   }
 
-  /** Asks this node's own File. */
-  public <R> CompletionStage<R> askHere(
-      FileId file, Function<ActorRef<R>, FileCommand> command, Duration limit) {
-    return fileAt(dirViewCache.self())
-        .<CompletionStage<R>>map(
-            f -> request(f, ShardedEntityIds.file(file, dirViewCache.self()), command, limit))
-        .orElseGet(() -> unavailable("the MRC of file " + file));
-  }
 
   /** Asks a Replica. */
   public <R> CompletionStage<R> ask(
