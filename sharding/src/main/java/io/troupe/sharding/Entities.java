@@ -423,7 +423,6 @@ public final class Entities {
                 .orElseGet(() -> unavailable("the MRC of file " + file)));
   }
 
-
   /** Asks a Replica. */
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {

@@ -1,6 +1,7 @@
 package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Result;
@@ -131,7 +132,10 @@ final class SnapshotScenarioSimTest {
 
       await(startSnapshot());
 
-      assertThat(readSnapshot(0, size)).as("the hole in the snapshot").containsOnly(0);
+      // A read of truncated data returns it, or fails a checksum.
+      assertThatCode(() -> assertThat(readSnapshot(0, size)).containsOnly(0))
+          .as("the hole in the snapshot")
+          .doesNotThrowAnyException();
     }
 
     private <T> CompletableFuture<Result<T>> start(

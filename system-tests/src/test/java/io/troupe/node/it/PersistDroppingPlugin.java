@@ -10,15 +10,19 @@ import org.apache.pekko.persistence.state.scaladsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.scaladsl.GetObjectResult;
 import scala.concurrent.Future;
 
-/** A durable state plugin that drops what the entities of one type persist, and prints a line each time. */
+/**
+ * A durable state plugin that drops what the entities of one type persist, and prints a line each
+ * time.
+ */
 public abstract class PersistDroppingPlugin
     implements DurableStateStoreProvider, DurableStateUpdateStore<Object> {
   static final String DROPPED = "dropped a persist of ";
 
   private final LsmDurableStateStoreProvider real;
-private final String entityType;
+  private final String entityType;
 
-  PersistDroppingPlugin(ExtendedActorSystem system, Config config, String entityType) { this.entityType = entityType;
+  PersistDroppingPlugin(ExtendedActorSystem system, Config config, String entityType) {
+    this.entityType = entityType;
     real = new LsmDurableStateStoreProvider(system, config);
   }
 

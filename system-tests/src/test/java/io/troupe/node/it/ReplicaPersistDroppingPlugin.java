@@ -1,14 +1,9 @@
 package io.troupe.node.it;
 
 import com.typesafe.config.Config;
-import io.troupe.lsm.pekko.LsmDurableStateStore;
-import io.troupe.lsm.pekko.LsmDurableStateStoreProvider;
 import io.troupe.osd.replica.ReplicaState;
 import io.troupe.osd.replica.ReplicaStateMapping;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.ExtendedActorSystem;
-import org.apache.pekko.persistence.state.DurableStateStoreProvider;
-import org.apache.pekko.persistence.state.scaladsl.DurableStateUpdateStore;
 import org.apache.pekko.persistence.state.scaladsl.GetObjectResult;
 import scala.concurrent.ExecutionContext;
 import scala.concurrent.Future;
@@ -17,9 +12,8 @@ import scala.concurrent.Future;
  * A durable state plugin that prints what Replica entities recover, and drops what they persist. It
  * changes only the Scala interface, through which Pekko's persistent behaviours call a plugin.
  */
-public final class ReplicaPersistDroppingPlugin
-    extends PersistDroppingPlugin {
-/** Called by Pekko. */
+public final class ReplicaPersistDroppingPlugin extends PersistDroppingPlugin {
+  /** Called by Pekko. */
   public ReplicaPersistDroppingPlugin(ExtendedActorSystem system, Config config) {
     super(system, config, ReplicaStateMapping.ENTITY_TYPE);
   }
@@ -30,8 +24,7 @@ public final class ReplicaPersistDroppingPlugin
 
   @Override
   public Future<GetObjectResult<Object>> getObject(String id) {
-    return super
-        .getObject(id)
+    return super.getObject(id)
         .map(
             found -> {
               if (found.value().isDefined() && found.value().get() instanceof ReplicaState state) {
@@ -41,5 +34,4 @@ public final class ReplicaPersistDroppingPlugin
             },
             ExecutionContext.fromExecutor(Runnable::run));
   }
-
-  }
+}
