@@ -21,6 +21,7 @@
     <module>lint</module>
     <module>testkit</module>
     <module>actors</module>
+    <module>transport</module>
     <module>lsm-journal/engine</module>
     <module>lsm-journal/groups</module>
     <module>lsm-journal/plugins</module>
@@ -322,7 +323,19 @@
       </dependency>
       <dependency>
         <groupId>io.troupe</groupId>
+        <artifactId>troupe-transport</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.troupe</groupId>
         <artifactId>troupe-actors</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.troupe</groupId>
+        <artifactId>troupe-transport</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>

@@ -139,6 +139,8 @@
                 <root>${project.basedir}/../testkit/src/test/java</root>
                 <root>${project.basedir}/../actors/src/main/java</root>
                 <root>${project.basedir}/../actors/src/test/java</root>
+                <root>${project.basedir}/../transport/src/main/java</root>
+                <root>${project.basedir}/../transport/src/test/java</root>
                 <root>${project.basedir}/../lsm-journal/engine/src/main/java</root>
                 <root>${project.basedir}/../lsm-journal/engine/src/test/java</root>
                 <root>${project.basedir}/../lsm-journal/groups/src/main/java</root>

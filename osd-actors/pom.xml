@@ -18,6 +18,10 @@
       <artifactId>troupe-sharding</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.troupe</groupId>
+      <artifactId>troupe-transport</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-actor-testkit-typed_${scala.binary}</artifactId>
       <scope>test</scope>

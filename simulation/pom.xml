@@ -56,6 +56,12 @@
     </dependency>
     <dependency>
       <groupId>io.troupe</groupId>
+      <artifactId>troupe-transport</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.troupe</groupId>
       <artifactId>troupe-lease-actors</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
@@ -110,6 +116,7 @@
             <dependency>io.troupe:troupe-lsm</dependency>
             <dependency>io.troupe:troupe-lsm-groups</dependency>
             <dependency>io.troupe:troupe-actors</dependency>
+            <dependency>io.troupe:troupe-transport</dependency>
             <dependency>io.troupe:troupe-lease-actors</dependency>
             <dependency>io.troupe:troupe-sharding</dependency>
             <dependency>io.troupe:troupe-osd-actors</dependency>

@@ -29,7 +29,17 @@ import java.util.Arrays;
 @AnalyzeClasses(packages = "io.troupe", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
   private static final String[] MODULES = {
-    "actors", "lsm", "lease", "sharding", "osd", "mrc", "gateway", "fuse", "backup", "node"
+    "actors",
+    "transport",
+    "lsm",
+    "lease",
+    "sharding",
+    "osd",
+    "mrc",
+    "gateway",
+    "fuse",
+    "backup",
+    "node"
   };
 
   /**
@@ -57,6 +67,7 @@ final class ArchitectureTest {
   }
 
   @ArchTest static final ArchRule ACTORS = uses("actors");
+  @ArchTest static final ArchRule TRANSPORT = uses("transport", "actors");
 
   @ArchTest static final ArchRule LSM = uses("lsm");
 
@@ -64,11 +75,11 @@ final class ArchitectureTest {
 
   @ArchTest static final ArchRule SHARDING = uses("sharding", "actors", "lsm", "lease");
 
-  @ArchTest static final ArchRule OSD = uses("osd", "actors", "lsm", "sharding");
+  @ArchTest static final ArchRule OSD = uses("osd", "actors", "transport", "lsm", "sharding");
 
   @ArchTest static final ArchRule MRC = uses("mrc", "actors", "lsm", "sharding");
 
-  @ArchTest static final ArchRule GATEWAY = uses("gateway", "actors", "sharding");
+  @ArchTest static final ArchRule GATEWAY = uses("gateway", "actors", "transport", "sharding");
 
   @ArchTest static final ArchRule FUSE = uses("fuse", "actors", "gateway");
   @ArchTest static final ArchRule BACKUP = uses("backup", "actors", "gateway");

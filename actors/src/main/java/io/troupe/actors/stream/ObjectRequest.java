@@ -66,7 +66,7 @@ public sealed interface ObjectRequest {
   record PresentCapability(ObjectTarget target, ObjectExtent extent) implements ObjectRequest {}
 
   /**
-   * Carries many small reads and writes, see {@link SmallIoBatchCodec}. The buffer begins with the
+   * Carries many small reads and writes, see {@code SmallIoBatchCodec}. The buffer begins with the
    * payload, whose first i32 is its length, and the reply overwrites it.
    */
   record Batch(ObjectTarget target, ObjectExtent extent) implements ObjectRequest {}

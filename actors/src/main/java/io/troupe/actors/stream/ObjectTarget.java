@@ -1,6 +1,7 @@
 package io.troupe.actors.stream;
 
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 
 /** The data on an OSD that an {@link ObjectRequest} addresses. */
@@ -60,7 +61,7 @@ public sealed interface ObjectTarget {
   record Segment(int replicaSet, int number) implements SetStorage {
     @Override
     public FileId file() {
-      return ReadRedirect.segment(replicaSet, number);
+      return segmentFile(replicaSet, number);
     }
   }
 
@@ -71,7 +72,7 @@ public sealed interface ObjectTarget {
 
     @Override
     public FileId file() {
-      return ReadRedirect.segment(replicaSet, FIRST_ID + number);
+      return segmentFile(replicaSet, FIRST_ID + number);
     }
   }
 
@@ -79,13 +80,18 @@ public sealed interface ObjectTarget {
   record MemberStatus(int replicaSet) implements SetStorage {
     @Override
     public FileId file() {
-      return ReadRedirect.segment(replicaSet, 0);
+      return segmentFile(replicaSet, 0);
     }
   }
 
   /** Returns a file's live data. The sender adds the {@linkplain #inSet set}, if there is one. */
   static ObjectTarget live(FileId file, int truncateEpoch, int viewVersion) {
     return new File(file, 0, truncateEpoch, viewVersion);
+  }
+
+  /** Returns the file id under which members read and write each other's copies of a segment. */
+  static FileId segmentFile(int set, int id) {
+    return new FileId(new VolumeId(OsdId.ofSet(set).uuid()), id);
   }
 
   /** Returns the target that has the given number in entity ids and redirects. */

@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * The redirect state that a client attaches to a read of replicated data if it can fetch from any
- * member. The master may then reply with a {@link ReadRedirect}.
+ * member. The master may then reply with a {@code ReadRedirect}.
  *
  * @param client identifies the client
  * @param about for {@link Step#ASKS}, the {@linkplain #number number} of an OSD that is nearer to
@@ -47,12 +47,12 @@ public record ReadRedirectRequestFields(Step step, int client, long about) {
 
   /** Encodes everything except {@link #about} for a frame; never 0. */
   @SuppressWarnings("EnumOrdinal") // the wire format is the ordinal
-  long code() {
+  public long code() {
     return (long) client << STEP_BITS | (step.ordinal() + 1);
   }
 
   /** Decodes a hint; empty for 0, and for steps of a later release. */
-  static Optional<ReadRedirectRequestFields> of(long code, long argument) {
+  public static Optional<ReadRedirectRequestFields> of(long code, long argument) {
     int step = (int) (code & STEP_MASK) - 1;
     return step < 0 || step >= STEPS.length
         ? Optional.empty()

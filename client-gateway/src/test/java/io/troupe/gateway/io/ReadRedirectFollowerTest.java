@@ -19,15 +19,15 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.ObjectStreamClient;
-import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.ObjectTarget;
-import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.gateway.NodeRegistrationFixtures;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
 import io.troupe.testkit.TestConditionPoller;
+import io.troupe.transport.ObjectResponder;
+import io.troupe.transport.ObjectStreamClient;
+import io.troupe.transport.ObjectStreamServer;
+import io.troupe.transport.ReadRedirect;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -102,7 +102,7 @@ final class ReadRedirectFollowerTest {
   private void copy(ObjectRequest request, MemorySegment payload, ObjectResponder to) {
     ReplicaBehavior now = replicaBehavior;
     atReplica.add(now);
-    assertThat(request.file()).isEqualTo(ReadRedirect.segment(3, SEGMENT));
+    assertThat(request.file()).isEqualTo(ObjectTarget.segmentFile(3, SEGMENT));
     assertThat(request.redirect()).map(ReadRedirectRequestFields::about).contains(5L);
     long from = request.object() * ReadRedirect.PART + request.offsetInObject();
     switch (now) {

@@ -100,7 +100,7 @@ final class StreamsBehindNatTest {
     Logger logger =
         LogbackLoggers.of(getClass())
             .getLoggerContext()
-            .getLogger("io.troupe.actors.stream.UnreachableOsdLogger");
+            .getLogger("io.troupe.transport.UnreachableOsdLogger");
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.list = new CopyOnWriteArrayList<>();
     appender.start();

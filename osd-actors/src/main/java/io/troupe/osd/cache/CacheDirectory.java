@@ -3,8 +3,8 @@ package io.troupe.osd.cache;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.troupe.actors.cache.CacheSafetyRule;
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.replica.ThreadLocalReadBuffer;
+import io.troupe.transport.ObjectResponder;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.troupe.osd.cache;
 
-import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.transport.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletionStage;
 

@@ -11,7 +11,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.transport.ObjectResponder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -2,7 +2,7 @@ package io.troupe.osd.coding;
 
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.transport.ReadRedirect;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.transport.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 
 /**

@@ -1,11 +1,11 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroup;
+import io.troupe.transport.ReadRedirect;
 import java.util.Optional;
 
 /**

@@ -2,13 +2,13 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
-import io.troupe.actors.stream.SmallIoBatchCodec;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.transport.ObjectResponder;
+import io.troupe.transport.SmallIoBatchCodec;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;

@@ -5,8 +5,8 @@ import io.troupe.actors.stream.ObjectRequest;
 import java.util.function.Predicate;
 
 /**
- * An {@link io.troupe.actors.stream.SmallIoBatchCodec} on its way to the Replica entity of its
- * volume's root inode, which serves it for the other files.
+ * An {@link io.troupe.transport.SmallIoBatchCodec} on its way to the Replica entity of its volume's
+ * root inode, which serves it for the other files.
  *
  * @param isPermitted whether the client may make the request of a member
  */

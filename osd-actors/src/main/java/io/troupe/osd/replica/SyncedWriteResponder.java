@@ -4,7 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.stream.ObjectIoResult;
-import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.transport.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 

@@ -1,8 +1,8 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.stream.PackedFileOffsetCodec;
-import io.troupe.actors.stream.ReadRedirect;
 import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.transport.ReadRedirect;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.NavigableMap;

@@ -3,7 +3,6 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectTarget;
-import io.troupe.actors.stream.ReadRedirect;
 
 /**
  * Identifies a set's segment, and maps it to a file id so that members can access each other's
@@ -42,6 +41,6 @@ record ReplicaSetSegmentId(int set, int id) {
   }
 
   FileId file() {
-    return ReadRedirect.segment(set, id);
+    return ObjectTarget.segmentFile(set, id);
   }
 }

@@ -1,7 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.stream.ObjectIoResult;
-import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.transport.ReadRedirect;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.troupe.osd.replica;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ObjectResponder;
+import io.troupe.transport.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.function.Consumer;

@@ -1,10 +1,10 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.osd.migration.MigrationSafetyRules;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.ObjectReadPlan;
 import io.troupe.osd.store.ObjectStoreException;
+import io.troupe.transport.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package io.troupe.osd.cache;
 
 import io.troupe.actors.cache.CacheSafetyRule;
-import io.troupe.actors.stream.ObjectResponder;
 import io.troupe.testkit.SimEventLoop;
+import io.troupe.transport.ObjectResponder;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -20,7 +20,7 @@ import io.troupe.actors.quota.Amount;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.ReadRedirect;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.sharding.NodeAddresses;
@@ -209,7 +209,8 @@ final class UntrustedClientAccessTest {
                       rogue.presentCapability(secret, own),
                       rogue.presentCapability(secret, forged),
                       rogue.transfer(ObjectRequest.Kind.READ, secret, 1, read),
-                      rogue.transfer(ObjectRequest.Kind.READ, ReadRedirect.segment(1, 1), 0, read))
+                      rogue.transfer(
+                          ObjectRequest.Kind.READ, ObjectTarget.segmentFile(1, 1), 0, read))
                   .map(RawProtocolClient::errno))
           .containsOnly(Errno.EACCES);
       assertThat(read).containsOnly(0);

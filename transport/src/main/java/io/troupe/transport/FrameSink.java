@@ -1,0 +1,37 @@
+package io.troupe.transport;
+
+import java.lang.foreign.MemorySegment;
+
+/** Sends frames to the peer without blocking. */
+interface FrameSink {
+  /** The outcome of an attempt to send. */
+  enum SendResult {
+    DONE,
+    /** Back pressure: retry later. */
+    FULL,
+    /** The peer is not connected yet, or no longer. */
+    GONE
+  }
+
+  /** The payload is copied if and only if the frame was sent. */
+  SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload);
+
+  /**
+   * Sends a request. Its payload is copied if and only if it was sent.
+   *
+   * @param startDeadline the deadline for starting the request, by the OSD's clock
+   */
+  default SendResult trySend(
+      int version,
+      long connection,
+      long correlation,
+      long startDeadline,
+      PendingClientObjectRequest p) {
+    MemorySegment payload = p.payload();
+    FrameBody body = new FrameBody.Request(startDeadline, p.request());
+    return trySend(
+        ObjectStreamFrameHeader.of(version, connection, correlation, body, payload), payload);
+  }
+
+  void close();
+}

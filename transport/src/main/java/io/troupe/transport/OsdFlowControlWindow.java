@@ -1,0 +1,343 @@
+package io.troupe.transport;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.stream.ObjectIoResult;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's flow control for one OSD: the requests in flight within the granted window, a bounded
+ * queue behind it, and a deadline for each request. The caller supplies the time, and frames go to
+ * a {@link FrameSink}. Any thread may submit. Everything else runs on the polling thread, so that a
+ * destination is never written after its request has completed.
+ *
+ * <p>The caller's timeout applies once in the queue and again after sending, so that a long-queued
+ * request does not expire on arrival. The OSD's start deadline is earlier by {@link
+ * #requestTimeoutNanos}, or by a quarter of the timeout if that is less. The OSD thus never starts
+ * a request that the caller considers failed, and has time to reply. An abandoned request keeps its
+ * window space until the OSD replies, since more requests would only lengthen the OSD's queue.
+ *
+ * <p>{@link #complete} never completes a request under the lock, because dependent stages may take
+ * locks that submitting threads hold.
+ */
+final class OsdFlowControlWindow {
+  /** The outcome of a submission. */
+  enum SubmitResult {
+    UNDER_WAY,
+    QUEUED,
+    /** The queue is full. */
+    REFUSED,
+    /** The connection has ended. */
+    ENDED,
+    /** The connection was closed for being idle. */
+    RETIRED
+  }
+
+  /**
+   * An OSD rejects expired requests within a second, and has started the others. If it does not
+   * reply within this multiple of the request timeout, it has lost the request.
+   */
+  private static final int ABANDONED_TIMEOUT_FACTOR = 12;
+
+  /** A timed-out request that still occupies the window. */
+  private record AbandonedRequest(int bytes, long replyDeadlineNanos) {}
+
+  private final long connection;
+  private final int maxQueued;
+  private final long requestTimeoutNanos;
+  private final long sendTimeoutNanos;
+
+  // Guarded by this.
+  private final RemoteClockLowerBound osdClock = new RemoteClockLowerBound();
+  private final Map<Long, PendingClientObjectRequest> inFlight = new HashMap<>();
+  private final Map<Long, AbandonedRequest> abandoned = new HashMap<>();
+  private final Deque<PendingClientObjectRequest> queued = new ArrayDeque<>();
+  private @Nullable FrameSink out;
+  private int frameVersion = ObjectStreamFrameHeader.VERSION;
+  private long nextCorrelation;
+  private int bytesInFlight;
+  private int windowBytes;
+  private int windowRequests;
+  private boolean isFull;
+  private long fullSince;
+  private boolean broken;
+  private boolean pumping;
+  private boolean ended;
+  private boolean retired;
+  private long usedNanos;
+
+  /** Completions that arose under the lock. The thread that releases the lock runs them. */
+  private final List<Runnable> deferredCompletions = new ArrayList<>();
+
+  private volatile boolean hasDeferredCompletions;
+
+  OsdFlowControlWindow(long connection, ObjectStreamSettings settings, long now) {
+    this.connection = connection;
+    this.maxQueued = settings.maxQueued();
+    this.requestTimeoutNanos = settings.requestTimeout().toNanos();
+    this.sendTimeoutNanos = settings.sendTimeout().toNanos();
+    this.usedNanos = now;
+  }
+
+  /** Sets the version that the OSD has chosen. */
+  synchronized void useFrameVersion(int version) {
+    frameVersion = version;
+  }
+
+  synchronized ObjectStreamFrameHeader control(FrameBody body) {
+    return ObjectStreamFrameHeader.control(frameVersion, connection, body);
+  }
+
+  /** Applies a new or changed window, and sends the requests that now fit. */
+  void open(FrameSink to, int bytes, int requests, long now) {
+    synchronized (this) {
+      out = to;
+      windowBytes = bytes;
+      windowRequests = requests;
+      sendQueued(now);
+    }
+    runDeferredCompletions();
+  }
+
+  /** Completes a request on this thread, at once or after it releases the lock. */
+  void complete(PendingClientObjectRequest p, Result<ObjectIoResult> result) {
+    if (Thread.holdsLock(this)) {
+      deferredCompletions.add(() -> p.done().complete(result));
+      hasDeferredCompletions = true;
+    } else {
+      p.done().complete(result);
+    }
+  }
+
+  private void runDeferredCompletions() {
+    if (!hasDeferredCompletions || Thread.holdsLock(this)) {
+      return;
+    }
+    List<Runnable> all;
+    synchronized (this) {
+      all = List.copyOf(deferredCompletions);
+      deferredCompletions.clear();
+      hasDeferredCompletions = false;
+    }
+    all.forEach(Runnable::run);
+  }
+
+  /** Records a timestamp of the OSD's clock. */
+  synchronized void onOsdClock(long osdTime, long now) {
+    osdClock.onTimestamp(osdTime, now);
+  }
+
+  /** Records the timestamp in the reply to a ping that was sent at the given local time. */
+  synchronized void onOsdClock(long osdTime, long sentAt, long now) {
+    osdClock.onReply(osdTime, sentAt, now);
+  }
+
+  SubmitResult submit(PendingClientObjectRequest p, long now) {
+    SubmitResult submitResult = enqueue(p, now);
+    runDeferredCompletions();
+    return submitResult;
+  }
+
+  private synchronized SubmitResult enqueue(PendingClientObjectRequest p, long now) {
+    if (retired) {
+      return SubmitResult.RETIRED;
+    }
+    if (ended) {
+      return SubmitResult.ENDED;
+    }
+    usedNanos = now;
+    if (queued.size() >= maxQueued) {
+      return SubmitResult.REFUSED;
+    }
+    p.deadlineNanos = now + p.timeoutNanos();
+    queued.add(p);
+    sendQueued(now);
+    return queued.isEmpty() ? SubmitResult.UNDER_WAY : SubmitResult.QUEUED;
+  }
+
+  /** Sends as many queued requests as the window and the stream accept. */
+  void pump(long now) {
+    sendQueued(now);
+    runDeferredCompletions();
+  }
+
+  private synchronized void sendQueued(long now) {
+    if (pumping) {
+      return; // reentered by a synchronous reply; the outer call continues
+    }
+    pumping = true;
+    try {
+      while (out != null && !broken && !ended && !queued.isEmpty() && fits(queued.element())) {
+        if (!send(out, queued.remove(), now)) {
+          return;
+        }
+      }
+    } finally {
+      pumping = false;
+    }
+  }
+
+  /** Sends one request; returns whether the stream may accept another. */
+  private boolean send(FrameSink to, PendingClientObjectRequest p, long now) {
+    long correlation = nextCorrelation++;
+    // Register before sending, since an in-process OSD may reply synchronously.
+    inFlight.put(correlation, p);
+    bytesInFlight += p.bytes();
+    long waitsUntil = p.deadlineNanos;
+    p.deadlineNanos = now + p.timeoutNanos();
+    long startDeadline = p.deadlineNanos - Math.min(requestTimeoutNanos, p.timeoutNanos() / 4);
+    FrameSink.SendResult sendResult;
+    try {
+      sendResult =
+          to.trySend(
+              frameVersion, connection, correlation, osdClock.toRemoteTime(startDeadline), p);
+    } catch (RuntimeException e) {
+      // The caller has closed the memory or confined it to a thread. Only this request fails.
+      if (inFlight.remove(correlation) != null) {
+        bytesInFlight -= p.bytes();
+      }
+      complete(
+          p, Result.failed(Errno.EIO, "the request's buffer cannot be read: " + e.getMessage()));
+      return true;
+    }
+    switch (sendResult) {
+      case DONE -> isFull = false;
+      case FULL -> {
+        requeue(correlation, p, waitsUntil);
+        if (!isFull) {
+          isFull = true;
+          fullSince = now;
+        }
+      }
+      case GONE -> {
+        requeue(correlation, p, waitsUntil);
+        broken = true;
+      }
+    }
+    return sendResult == FrameSink.SendResult.DONE;
+  }
+
+  private void requeue(long correlation, PendingClientObjectRequest p, long waitsUntil) {
+    inFlight.remove(correlation);
+    bytesInFlight -= p.bytes();
+    p.deadlineNanos = waitsUntil;
+    queued.addFirst(p);
+  }
+
+  /** Sends a control frame. The lock serializes access to the sink. */
+  synchronized FrameSink.SendResult trySend(ObjectStreamFrameHeader frame) {
+    return out == null || ended
+        ? FrameSink.SendResult.GONE
+        : out.trySend(frame, MemorySegment.NULL);
+  }
+
+  private boolean fits(PendingClientObjectRequest p) {
+    return requestsInFlight() < windowRequests && bytesInFlight + p.bytes() <= windowBytes;
+  }
+
+  /** Returns the in-flight request with the given correlation id. */
+  synchronized Optional<PendingClientObjectRequest> find(long correlation) {
+    return Optional.ofNullable(inFlight.get(correlation));
+  }
+
+  /** Removes a request from the window and sends those that now fit. Empty if it was abandoned. */
+  Optional<PendingClientObjectRequest> finish(long correlation, long now) {
+    PendingClientObjectRequest p;
+    synchronized (this) {
+      p = inFlight.remove(correlation);
+      AbandonedRequest late = abandoned.remove(correlation);
+      bytesInFlight -= (p == null ? 0 : p.bytes()) + (late == null ? 0 : late.bytes());
+      sendQueued(now);
+    }
+    runDeferredCompletions();
+    return Optional.ofNullable(p);
+  }
+
+  /** Removes and returns the expired requests. */
+  List<PendingClientObjectRequest> expire(long now) {
+    List<PendingClientObjectRequest> late = removeExpired(now);
+    runDeferredCompletions();
+    return late;
+  }
+
+  private synchronized List<PendingClientObjectRequest> removeExpired(long now) {
+    List<PendingClientObjectRequest> late = new ArrayList<>(0);
+    for (Iterator<Map.Entry<Long, PendingClientObjectRequest>> i = inFlight.entrySet().iterator();
+        i.hasNext(); ) {
+      Map.Entry<Long, PendingClientObjectRequest> e = i.next();
+      PendingClientObjectRequest p = e.getValue();
+      if (now - p.deadlineNanos > 0) {
+        i.remove();
+        late.add(p);
+        abandoned.put(
+            e.getKey(),
+            new AbandonedRequest(p.bytes(), now + ABANDONED_TIMEOUT_FACTOR * requestTimeoutNanos));
+      }
+    }
+    queued.removeIf(p -> now - p.deadlineNanos > 0 && late.add(p));
+    isFull = isFull && !queued.isEmpty();
+    sendQueued(now);
+    return late;
+  }
+
+  /**
+   * Stops accepting requests if the window is empty and has been idle that long. Returns whether it
+   * has stopped.
+   */
+  synchronized boolean retire(long now, long idleNanos) {
+    retired |= !ended && isEmpty() && now - usedNanos > idleNanos;
+    return retired;
+  }
+
+  synchronized boolean isRetired() {
+    return retired;
+  }
+
+  /** Removes and returns all pending requests, and refuses further ones. */
+  synchronized List<PendingClientObjectRequest> end() {
+    ended = true;
+    List<PendingClientObjectRequest> all = new ArrayList<>(inFlight.values());
+    all.addAll(queued);
+    inFlight.clear();
+    abandoned.clear();
+    queued.clear();
+    bytesInFlight = 0;
+    return all;
+  }
+
+  /**
+   * Whether the stream is closed or has been blocked for too long, or the OSD has not replied to a
+   * long-abandoned request.
+   */
+  synchronized boolean isLost(long now) {
+    return broken
+        || (isFull && now - fullSince > sendTimeoutNanos)
+        || abandoned.values().stream().anyMatch(g -> now - g.replyDeadlineNanos() > 0);
+  }
+
+  /** Whether a request fits into the window but the stream is full. */
+  synchronized boolean isBackPressured() {
+    return isFull;
+  }
+
+  synchronized boolean isEmpty() {
+    return requestsInFlight() == 0 && queued.isEmpty();
+  }
+
+  synchronized int bytesInFlight() {
+    return bytesInFlight;
+  }
+
+  synchronized int requestsInFlight() {
+    return inFlight.size() + abandoned.size();
+  }
+}
