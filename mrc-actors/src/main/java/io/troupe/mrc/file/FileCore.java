@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 final class FileCore {
   private static final Logger LOG = LoggerFactory.getLogger(FileCore.class);
-  private static final int MAX_WAITING = 1_024;
+  static final int MAX_WAITING = 1_024;
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   /** The steps of migrations; see {@link FileMigrationDriver}. */
@@ -137,7 +137,7 @@ final class FileCore {
     }
   }
 
-  private void updateLocks(LockUpdate update) {
+  void updateLocks(LockUpdate update) {
     MultiClientLockArbiter arbiter =
         locks
             .filter(l -> l.publishesTo(update.published()))

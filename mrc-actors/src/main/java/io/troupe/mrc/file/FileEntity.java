@@ -17,7 +17,9 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.BackoffSupervisorStrategy;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.SnapshotAdapter;
@@ -45,6 +47,7 @@ public final class FileEntity extends DurableStateBehavior<FileCommand, FileStat
   private static final BackoffSupervisorStrategy RECOVER_AGAIN =
       SupervisorStrategy.restartWithBackoff(Duration.ofMillis(10), Duration.ofMillis(100), 0)
           .withMaxRestarts(50)
+          .withStashCapacity(2 * FileCore.MAX_WAITING)
           .withLoggingEnabled(false);
 
   /** Asks for the file's state. */
@@ -64,6 +67,7 @@ public final class FileEntity extends DurableStateBehavior<FileCommand, FileStat
   private final Supplier<MasterEpoch> masterEpoch;
   private final MasterEpoch startEpoch;
   private Optional<FileStateMapping.Write<?>> writing = Optional.empty();
+  private int stashedRequests;
 
   private FileEntity(FileId file, FileCore core, Supplier<MasterEpoch> masterEpoch) {
     super(PersistenceId.ofUniqueId(PersistenceIds.ofFile(file)), RECOVER_AGAIN);
@@ -95,7 +99,9 @@ public final class FileEntity extends DurableStateBehavior<FileCommand, FileStat
                       entities.<Result<Done>>ask(
                           r -> new DirServiceCommand.MakeSets(file.volume(), replicas, width, r),
                           timeout.dividedBy(2)));
-          return new FileEntity(file, new FileCore(truncates, migrations), masterEpoch);
+          FileEntity entity =
+              new FileEntity(file, new FileCore(truncates, migrations), masterEpoch);
+          return Behaviors.intercept(() -> entity.new StashGuard(), entity);
         });
   }
 
@@ -114,8 +120,10 @@ public final class FileEntity extends DurableStateBehavior<FileCommand, FileStat
   @Override
   public CommandHandler<FileCommand, FileState> commandHandler() {
     return (state, command) -> {
-      // The Volume has checked its lease for a lock update, which uses no recovered state.
-      if (!isMaster() && !(command instanceof LockUpdate)) {
+      if (command instanceof FileCommand.Asked) {
+        stashedRequests--;
+      }
+      if (!isMaster()) {
         FileCore.refuse(command, Errno.EAGAIN, "this node is not the master of file " + file);
         return Effect().stop();
       }
@@ -146,5 +154,35 @@ public final class FileEntity extends DurableStateBehavior<FileCommand, FileStat
 
   private boolean isMaster() {
     return !startEpoch.equals(MasterEpoch.NONE) && startEpoch.equals(masterEpoch.get());
+  }
+
+  /**
+   * Pekko stashes all messages during a recovery or a write, and drops them when its stash is full.
+   * Locks must not wait for that, and the end of a step must not be dropped.
+   */
+  private final class StashGuard extends BehaviorInterceptor<FileCommand, FileCommand> {
+    StashGuard() {
+      super(FileCommand.class);
+    }
+
+    @Override
+    public Behavior<FileCommand> aroundReceive(
+        TypedActorContext<FileCommand> context,
+        FileCommand command,
+        ReceiveTarget<FileCommand> target) {
+      if (command instanceof LockUpdate update) {
+        // The Volume has checked its lease, and locks use no recovered state.
+        core.updateLocks(update);
+        return Behaviors.same();
+      }
+      if (command instanceof FileCommand.Asked request) {
+        if (stashedRequests >= FileCore.MAX_WAITING) {
+          request.refuse(Errno.EAGAIN, "too many requests wait for file " + file);
+          return Behaviors.same();
+        }
+        stashedRequests++;
+      }
+      return target.apply(context, command);
+    }
   }
 }

@@ -31,9 +31,11 @@ import io.troupe.sharding.ShardedEntityIds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -469,5 +471,46 @@ final class FileEntityTest {
     first.replyTo().tell(described(10, 0));
     assertThat(answers.receiveSeveralMessages(1_025, MrcNodeFixture.TIMEOUT))
         .containsOnly(described(10, 0));
+  }
+
+  // ---- during a write
+
+  private VolumeCommand.EndTruncate unansweredWrite() {
+    requestDescription();
+    describe(withPendingTruncate(700, 1, 0));
+    expectOsdTruncates(1, 0, DONE, DONE);
+    assertThat(answer()).isEqualTo(described(700, 1));
+    return entityProbes.expectVolumeCommand(VolumeCommand.EndTruncate.class);
+  }
+
+  @Test
+  void locksDoNotWaitForAWrite() {
+    VolumeCommand.EndTruncate write = unansweredWrite();
+    PublishedLocks locks = new PublishedLocks(new HashSet<>(), Set.of());
+
+    entity.tell(new LockUpdate(locks, locks.nextVersion(), Map.of(), 0, Optional.empty(), false));
+
+    node.awaitHandled(entity);
+    assertThat(locks.isCurrent()).isTrue();
+    write.replyTo().tell(Result.ok(attributes(700, 1)));
+  }
+
+  @Test
+  void requestsDuringAWriteAreRefusedBeforeTheStashOverflows() {
+    VolumeCommand.EndTruncate write = unansweredWrite();
+    int excess = 4_096;
+    for (int i = 0; i < FileCore.MAX_WAITING + excess; i++) {
+      requestDescription();
+    }
+    for (int i = 0; i < excess; i++) {
+      failsWith(Errno.EAGAIN);
+    }
+
+    write.replyTo().tell(Result.ok(attributes(700, 1)));
+    describe(described(700, 1));
+
+    assertThat(answers.receiveSeveralMessages(FileCore.MAX_WAITING, MrcNodeFixture.TIMEOUT))
+        .containsOnly(described(700, 1));
+    expectNoOtherVolumeCommand();
   }
 }
