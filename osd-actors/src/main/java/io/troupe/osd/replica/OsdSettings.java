@@ -80,33 +80,6 @@ public record OsdSettings(
     }
   }
 
-  /** Creates settings without scrubbing and without a recovery throttle. */
-  public OsdSettings(
-      long segmentBytes,
-      long reserveBytes,
-      long blockMapCacheBytes,
-      Duration syncInterval,
-      int maxDirtyObjects,
-      int maxWaiting,
-      int maxActive,
-      Duration leaseDuration) {
-    this(
-        segmentBytes,
-        reserveBytes,
-        blockMapCacheBytes,
-        syncInterval,
-        maxDirtyObjects,
-        maxWaiting,
-        maxActive,
-        leaseDuration,
-        Duration.ZERO,
-        true,
-        Long.MAX_VALUE,
-        100,
-        Duration.ZERO,
-        0);
-  }
-
   /** Reads {@code troupe.osd}. */
   public static OsdSettings of(Config c) {
     return new OsdSettings(

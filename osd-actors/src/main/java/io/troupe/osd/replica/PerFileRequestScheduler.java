@@ -18,7 +18,6 @@ import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.transport.ObjectResponder;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -79,21 +78,6 @@ final class PerFileRequestScheduler {
   private final ObjectVersionHandler objectVersionHandler;
   private Optional<FileSpaceUsageScan> usageScan = Optional.empty();
   private final List<ReplicaRequest.Describe> describing = new ArrayList<>();
-
-  PerFileRequestScheduler(
-      FileDataHandle objects,
-      OsdSettings settings,
-      ReplicaEffects effects,
-      MigrationTransport migrationTransport,
-      MigrationSafetyRules rules) {
-    this(
-        objects,
-        settings,
-        effects,
-        EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class),
-        migrationTransport,
-        rules);
-  }
 
   PerFileRequestScheduler(
       FileDataHandle objects,

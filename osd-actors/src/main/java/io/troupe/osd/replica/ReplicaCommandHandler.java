@@ -27,6 +27,7 @@ import io.troupe.transport.ReadRedirect;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -102,6 +103,7 @@ final class ReplicaCommandHandler {
             store.settings(),
             new ActorEffects(
                 context, timers, disk, leadership, store.redirector(), passivate, isPersisted),
+            EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class),
             migrationContext
                 .map(p -> p.opened(objects, System.nanoTime()))
                 .<MigrationTransport>map(p -> new ActorMigrationTransport(context, timers, disk, p))

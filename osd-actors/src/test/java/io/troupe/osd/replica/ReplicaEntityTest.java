@@ -62,7 +62,21 @@ final class ReplicaEntityTest {
   private static final ReplicaLocation LOCATION =
       new ReplicaLocation(new StripingPolicy(OBJECT, 1), List.of(SimObjectStore.OSD));
   private static final OsdSettings SETTINGS =
-      new OsdSettings(1 << 20, 0, 1 << 20, Duration.ofHours(1), 8, 4, 10, Duration.ofSeconds(3));
+      new OsdSettings(
+          1 << 20,
+          0,
+          1 << 20,
+          Duration.ofHours(1),
+          8,
+          4,
+          10,
+          Duration.ofSeconds(3),
+          Duration.ZERO,
+          true,
+          Long.MAX_VALUE,
+          100,
+          Duration.ZERO,
+          0);
   private static final Duration SHORT_WAIT = Duration.ofMillis(60);
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

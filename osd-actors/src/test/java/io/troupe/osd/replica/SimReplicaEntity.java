@@ -7,6 +7,7 @@ import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.transport.ObjectResponder;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -53,12 +54,32 @@ final class SimReplicaEntity implements PerFileRequestScheduler.ReplicaEffects {
   SimReplicaEntity(
       FileDataHandle objects, Host host, MigrationTransport transport, MigrationSafetyRules rules) {
     this.host = host;
-    this.core = new PerFileRequestScheduler(objects, settings(50), this, transport, rules);
+    this.core =
+        new PerFileRequestScheduler(
+            objects,
+            settings(50),
+            this,
+            EnumSet.allOf(WriteSequenceTracker.ReplaySafetyRule.class),
+            transport,
+            rules);
   }
 
   private static OsdSettings settings(int maxWaiting) {
     return new OsdSettings(
-        1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, maxWaiting, 10, Duration.ofSeconds(3));
+        1 << 20,
+        0,
+        1 << 20,
+        Duration.ofSeconds(5),
+        4,
+        maxWaiting,
+        10,
+        Duration.ofSeconds(3),
+        Duration.ZERO,
+        true,
+        Long.MAX_VALUE,
+        100,
+        Duration.ZERO,
+        0);
   }
 
   void stop() {
