@@ -2,7 +2,7 @@ package io.troupe.osd.persistence;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.lsm.pekko.SharedBatchWriter;
+import io.troupe.lsm.pekko.batch.SharedBatchWriter;
 import io.troupe.osd.store.NotReplicaSetMasterException;
 import io.troupe.osd.store.ObjectIndexRecordStore;
 import java.util.Map;

@@ -6,7 +6,7 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Versioned;
 import io.troupe.lsm.WriteBatch;
-import io.troupe.lsm.pekko.SharedBatchWriter;
+import io.troupe.lsm.pekko.batch.SharedBatchWriter;
 import io.troupe.osd.store.ObjectIndexRecordStore;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

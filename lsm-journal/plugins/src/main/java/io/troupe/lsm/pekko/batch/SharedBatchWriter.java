@@ -1,4 +1,4 @@
-package io.troupe.lsm.pekko;
+package io.troupe.lsm.pekko.batch;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the records of {@linkplain StateMapping mapped states} in shared batches. One batch is in
- * flight at a time, and the commits that arrive meanwhile share the next one and its sync. The
- * queue is bounded because an entity has at most one commit in flight. A commit to an idle queue
- * starts on the caller's thread. Thread-safe.
+ * Commits the records of mapped states in shared batches. One batch is in flight at a time, and the
+ * commits that arrive meanwhile share the next one and its sync. The queue is bounded because an
+ * entity has at most one commit in flight. A commit to an idle queue starts on the caller's thread.
+ * Thread-safe.
  */
 public final class SharedBatchWriter {
   /** A store or a replicated log. */
