@@ -264,6 +264,11 @@ public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, Re
         ReceiveTarget<ReplicaCommand> entity) {
       if (isPersisting) {
         Objects.requireNonNull(handler).receive(command);
+      } else if (commit != null) {
+        // A callback has prepared this commit. It starts first, because a write may block.
+        Behavior<ReplicaCommand> persisting = entity.apply(context, new Wake());
+        Objects.requireNonNull(handler).receive(command);
+        return persisting;
       } else if (handler != null || unreadable != null) {
         return entity.apply(context, command);
       } else if (earlyCommands.size() < MAX_EARLY_COMMANDS

@@ -45,9 +45,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
@@ -749,6 +752,80 @@ final class ReplicaEntityTest {
 
     done.expectTerminated(replica, TIMEOUT);
     assertThat(store.current().stopOpening()).isEmpty();
+  }
+
+  @Test
+  void aQueuedSyncStartsBeforeTheNextRequestRuns() throws Exception {
+    kit.stop(replica);
+    LinkedBlockingQueue<Integer> persistsAtRead = new LinkedBlockingQueue<>();
+    AtomicInteger persists = new AtomicInteger();
+    map(
+        new StateMapping() {
+          @Override
+          public Optional<Object> read(String id, Optional<Object> own) {
+            return mappingOf(store).read(id, own);
+          }
+
+          @Override
+          public Optional<CompletionStage<Void>> write(String id, Object update) {
+            persists.incrementAndGet();
+            return mappingOf(store).write(id, update);
+          }
+        });
+    Semaphore reads = new Semaphore(0);
+    replica =
+        start(
+            read -> {
+              persistsAtRead.add(persists.get());
+              reads.acquireUninterruptibly();
+              read.run();
+            });
+    write(0, 0, 0, 1).ok();
+    store.hold(true);
+    sync();
+    write(0, 0, 1, 2).ok();
+    TestProbe<Result<DataSyncReply>> queued = sync();
+    read(0, 0, 1);
+    assertThat(persistsAtRead.poll(60, TimeUnit.SECONDS)).isEqualTo(1);
+
+    store.hold(false); // the end of the first sync enters the blocked entity's mailbox
+    read(0, 0, 1);
+    reads.release(2);
+
+    assertThat(persistsAtRead.poll(60, TimeUnit.SECONDS)).isEqualTo(2);
+    assertOk(queued);
+  }
+
+  @Test
+  void aRecoveryOutlastsAStalledDisk(@TempDir Path directory) throws Exception {
+    kit.stop(replica);
+    ActorTestKit timed =
+        ActorTestKit.create(
+            ManualTime.config()
+                .withFallback(LsmPluginConfig.forDirectory(directory))
+                .withFallback(kit.system().settings().config()));
+    try {
+      LsmStores.get(timed.system())
+          .mapStates(
+              ReplicaStateMapping.ENTITY_TYPE,
+              (id, own) -> {
+                ManualTime.get(timed.system()).timePasses(Duration.ofMinutes(1));
+                return mappingOf(store).read(id, own);
+              });
+
+      replica =
+          timed.spawn(
+              ReplicaEntity.create(
+                  ObjectStoreWithLeadership.sole(store.current(), SETTINGS),
+                  FILE,
+                  Runnable::run,
+                  self -> {},
+                  Optional.empty()));
+
+      assertThat(read(0, 0, 1).ok()).containsExactly(0);
+    } finally {
+      timed.shutdownTestKit();
+    }
   }
 
   private ReplicaState storedState() throws Exception {
