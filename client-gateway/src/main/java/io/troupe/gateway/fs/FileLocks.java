@@ -14,6 +14,7 @@ import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.locks.FileLockBackend;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
 
 /**
@@ -27,6 +28,9 @@ public final class FileLocks {
 
   private final ClientLocks locks;
   private final Owner owner;
+
+  /** Unanswered lock requests. Read it before {@link ClientLocks#filesInUse}, which takes over. */
+  private final AtomicInteger pendingLocks = new AtomicInteger();
 
   FileLocks(ClientLocks locks, Owner owner) {
     this.locks = locks;
@@ -46,20 +50,24 @@ public final class FileLocks {
     return GatewayRequestHandler.typed(owner.ask(request));
   }
 
-  /** Spares closes a message until the first lock is requested. */
-  private CompletionStage<Result<Done>> askIfUsed(GatewayRequest.Locking<Done> request) {
-    return locks.isUsed() ? ask(request) : done();
+  /** Spares the close of a file without locks two messages. */
+  private CompletionStage<Result<Done>> askIfUsed(
+      long inode, GatewayRequest.Locking<Done> request) {
+    return pendingLocks.get() > 0 || locks.filesInUse().contains(inode) ? ask(request) : done();
   }
 
   /** See {@link ClientLocks#lock}. */
   public CompletionStage<Result<Boolean>> lock(long inode, Lock lock, boolean waits, long request) {
-    locks.markUsed();
-    return ask(new GatewayRequest.SetLock(inode, lock, waits, request));
+    pendingLocks.incrementAndGet();
+    return ask(new GatewayRequest.SetLock(inode, lock, waits, request))
+        .whenComplete((result, failure) -> pendingLocks.decrementAndGet());
   }
 
   /** Fails a request with EINTR, if it is still waiting. */
   public void giveUp(long request) {
-    var unused = askIfUsed(new GatewayRequest.CancelLock(request));
+    if (pendingLocks.get() > 0) {
+      var unused = ask(new GatewayRequest.CancelLock(request));
+    }
   }
 
   /** Returns a lock that conflicts with the requested one, if there is any. */
@@ -69,12 +77,12 @@ public final class FileLocks {
 
   /** Unlocks a range. Completes when other owners can acquire it. */
   public CompletionStage<Result<Done>> unlock(long inode, LockOwner owner, long start, long end) {
-    return askIfUsed(new GatewayRequest.Unlock(inode, owner, start, end));
+    return askIfUsed(inode, new GatewayRequest.Unlock(inode, owner, start, end));
   }
 
   /** Releases the locks that were set through a closed handle. */
   public CompletionStage<Result<Done>> closed(long inode, long handle) {
-    return askIfUsed(new GatewayRequest.UnlockHandle(inode, handle));
+    return askIfUsed(inode, new GatewayRequest.UnlockHandle(inode, handle));
   }
 
   /** See {@link ClientLocks#onLost}. */
@@ -84,7 +92,10 @@ public final class FileLocks {
 
   /** Drops all locks, and returns when all waiting requests have failed. */
   public void end() {
-    var dropped = askIfUsed(new GatewayRequest.DropLocks());
+    if (pendingLocks.get() == 0 && locks.filesInUse().isEmpty()) {
+      return;
+    }
+    var dropped = ask(new GatewayRequest.DropLocks());
     CallerRunsThread.beforeWaiting();
     dropped.toCompletableFuture().join().orThrow();
   }

@@ -17,6 +17,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
@@ -32,7 +34,7 @@ import java.util.stream.Stream;
 /**
  * Manages the file locks of one client's programs. The client grants a file's locks locally while
  * no other client locks that file; otherwise the MRC grants them ({@link MultiClientLockState}).
- * Confined to the gateway actor, except for {@link #isUsed}, {@link #markUsed} and {@link #onLost}.
+ * Confined to the gateway actor, except for {@link #filesInUse} and {@link #onLost}.
  */
 public final class ClientLocks {
   /** A program that has just closed a locked file may still be releasing its lock. */
@@ -78,7 +80,7 @@ public final class ClientLocks {
 
   private volatile LongConsumer onLost = inode -> {};
 
-  private volatile boolean used;
+  private final Set<Long> filesInUse = ConcurrentHashMap.newKeySet();
 
   public ClientLocks(FileLockBackend port, Timer timer) {
     this.port = port;
@@ -90,13 +92,15 @@ public final class ClientLocks {
     callbacks.add(() -> w.result().complete(Result.ok(w.mayHaveChanged())));
   }
 
-  /** False until the first lock is requested or inherited. */
-  public boolean isUsed() {
-    return used;
+  /**
+   * A live view that includes all files in the tables. A file enters it before its lock is granted.
+   */
+  public Set<Long> filesInUse() {
+    return Collections.unmodifiableSet(filesInUse);
   }
 
-  public void markUsed() {
-    used = true;
+  private boolean isUnused(long inode) {
+    return !shared.containsKey(inode) && !localLocks.inodes().contains(inode);
   }
 
   /**
@@ -117,7 +121,6 @@ public final class ClientLocks {
    * @return whether the file may have changed since this client last saw it
    */
   public CompletionStage<Result<Boolean>> lock(long inode, Lock lock, boolean waits, long request) {
-    used = true;
     PendingLockRequest w =
         new PendingLockRequest(
             inode, lock, waits, request, false, timer.awakeNanos(), new CompletableFuture<>());
@@ -183,6 +186,7 @@ public final class ClientLocks {
   }
 
   private void setLocal(PendingLockRequest w) {
+    filesInUse.add(w.inode());
     Lock lock = w.lock();
     boolean flock = lock.owner().flock();
     if (flock && !localLocks.has(w.inode(), lock)) {
@@ -227,13 +231,13 @@ public final class ClientLocks {
 
   /** Restores the locks of the previous process; the caller reports the claim. */
   public void inherit(long inode, List<Lock> locks) {
-    used = true;
+    filesInUse.add(inode);
     localLocks.replace(inode, 0, locks);
   }
 
   /** Whether a program has a lock on the file. */
   public boolean isLocked(long inode) {
-    if (!used) {
+    if (filesInUse.isEmpty()) {
       return false;
     }
     MultiClientLockState<PendingLockRequest> file = shared.get(inode);
@@ -274,7 +278,7 @@ public final class ClientLocks {
 
   /** Transfers the granting of the file's locks to the MRC. */
   private MultiClientLockState<PendingLockRequest> share(long inode) {
-    used = true;
+    filesInUse.add(inode);
     return shared.computeIfAbsent(
         inode, i -> new MultiClientLockState<>(localLocks.removeFile(inode)));
   }
@@ -450,6 +454,7 @@ public final class ClientLocks {
         () -> {
           boolean reportsAll = ++ticks % TICKS_PER_REPORT == 0;
           shared.entrySet().removeIf(e -> !port.isOpen(e.getKey()) && closeShared(e.getValue()));
+          filesInUse.removeIf(this::isUnused);
           shareAwaited();
           shared.forEach(
               (inode, file) -> {
@@ -521,6 +526,9 @@ public final class ClientLocks {
               new PendingLockRequest(inode, NO_LOCK, true, 0, false, timer.awakeNanos(), done);
           if (file == null) {
             unlockLocal.run();
+            if (isUnused(inode)) {
+              filesInUse.remove(inode);
+            }
           }
           if (file == null || !unlockShared.unlock(file, waiter)) {
             granted(waiter);
