@@ -142,9 +142,7 @@ final class MetadataWriteBackFlusher {
     return Optional.of(done);
   }
 
-  /**
-   * Sends a batch now or after the delay. The caller must not hold the delegation cache's monitor.
-   */
+  /** Sends a batch now or after the delay. */
   void sendOrSchedule() {
     if (backlog.size() >= MetadataWriteBackQueue.FULL_BATCH || !waiters.isEmpty()) {
       send();
