@@ -69,6 +69,7 @@ final class TroupeInputStream extends InputStream {
         done += buffer.position();
       }
     } finally {
+      sequentialBytes.set(0);
       channel.discardReadAhead();
     }
     return done;

@@ -204,6 +204,26 @@ final class NioFileSystemIntegrationTest {
   }
 
   @Test
+  void aBulkReaderGetsCurrentDataAgainAfterReadAllBytes() throws IOException {
+    int mib = 1 << 20;
+    Path file = Files.write(home.getPath("/tailed"), new byte[mib]);
+    try (FileSystem other = openWithAnotherClient();
+        FileChannel writer = FileChannel.open(other.getPath("/tailed"), StandardOpenOption.WRITE);
+        InputStream in = Files.newInputStream(file)) {
+      assertThat(in.readNBytes(mib)).hasSize(mib);
+      assertThat(in.readAllBytes()).isEmpty();
+      writer.write(ByteBuffer.allocate(mib), mib);
+      writer.force(true);
+      assertThat(in.readNBytes(mib / 2 + 1)).hasSize(mib / 2 + 1);
+
+      writer.write(ByteBuffer.wrap(new byte[] {7}), mib + mib / 2 + 1);
+
+      assertThat(in.read()).isEqualTo(7);
+    }
+    Files.delete(file);
+  }
+
+  @Test
   void eachLockDiscardsWhatAStreamHasReadAhead() throws IOException {
     int step = 5 << 18;
     Path file = Files.write(home.getPath("/locked"), new byte[4 * step]);
