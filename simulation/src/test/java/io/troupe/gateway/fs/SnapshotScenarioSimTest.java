@@ -1,7 +1,6 @@
 package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Result;
@@ -132,10 +131,11 @@ final class SnapshotScenarioSimTest {
 
       await(startSnapshot());
 
-      // A read of truncated data returns it, or fails a checksum.
-      assertThatCode(() -> assertThat(readSnapshot(0, size)).containsOnly(0))
-          .as("the hole in the snapshot")
-          .doesNotThrowAnyException();
+      // The read restarts the purge, which frees the first object last. Without the rule, a read of
+      // a later object can find its blocks freed, and fail a checksum instead of returning old
+      // data.
+      assertThat(readSnapshot(0, 1)).as("the first byte in the snapshot").containsOnly(0);
+      assertThat(readSnapshot(0, size)).as("the hole in the snapshot").containsOnly(0);
     }
 
     private <T> CompletableFuture<Result<T>> start(
