@@ -164,6 +164,11 @@ final class ClusterJoinPolicy {
               "the cluster of %s uses protocol %d, and this version of Troupe knows up to %d: install the version that the other nodes run"
                   .formatted(e.getKey(), n.protocol(), ProtocolVersions.NEWEST));
         }
+        if (n.mayPredateRelease02() && !isOtherCluster(n)) {
+          return new Action.Refuse(
+              "the cluster of %s uses protocol %d, which is too old for a rolling upgrade: stop all nodes, install this version of Troupe on them, and start them again"
+                  .formatted(e.getKey(), n.protocol()));
+        }
         if (n.isMember() && !isOtherCluster(n)) {
           (n.isCutOff() ? cutOffMembers : members).add(e.getKey());
         }

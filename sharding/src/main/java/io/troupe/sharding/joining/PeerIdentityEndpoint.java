@@ -207,7 +207,8 @@ final class PeerIdentityEndpoint {
         stage.get(),
         id,
         members,
-        ClusterViewCache.get(context.getSystem()).view().protocol(),
+        PeerProbeResult.Node.reportedProtocol(
+            ClusterViewCache.get(context.getSystem()).view().protocol()),
         StartupWaitReason.get(context.getSystem()).reason(),
         fenced.all(),
         EvictionDetector.isCutOff(cluster, ClusterViewCache.get(context.getSystem())));

@@ -1,5 +1,6 @@
 package io.troupe.sharding.joining;
 
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
@@ -27,7 +28,7 @@ sealed interface PeerProbeResult {
    * @param process distinguishes this incarnation from earlier ones
    * @param cluster empty if the node does not know its cluster's id yet
    * @param members the members of its cluster; empty until it has joined
-   * @param protocol the {@link io.troupe.actors.directory.ProtocolVersions} that its cluster uses
+   * @param protocol see {@link #reportedProtocol}
    * @param waitsFor what it is waiting for, as text for the operator; empty once it serves
    * @param fenced see {@link FencedNodes}
    * @param isCutOff see {@link EvictionDetector#isCutOff}
@@ -46,6 +47,20 @@ sealed interface PeerProbeResult {
     public Node {
       members = List.copyOf(members);
       fenced = List.copyOf(fenced);
+    }
+
+    /**
+     * Returns the protocol that this node reports for its cluster. The lower limit makes builds
+     * from before release 0.2 refuse to join, and lets upgraded nodes join each other while the
+     * cluster still stores an older number.
+     */
+    static int reportedProtocol(int clusterProtocol) {
+      return Math.max(clusterProtocol, ProtocolVersions.RELEASE_0_2);
+    }
+
+    /** Whether builds from before release 0.2 may be running in this node's cluster. */
+    boolean mayPredateRelease02() {
+      return protocol > ProtocolVersions.FIRST && protocol < ProtocolVersions.RELEASE_0_2;
     }
 
     boolean isMember() {

@@ -125,8 +125,7 @@ final class ClusterJoinPolicyTest {
             Action.Refuse.class, r -> assertThat(r.why()).contains("b:1 is a node of another"));
   }
 
-  @Test
-  void refusesClusterWithNewerProtocol() {
+  private Action afterMemberReports(int protocol) {
     ClusterJoinPolicy a = policy(List.of("b:1"), List.of());
     a.onProbeResult(
         "b:1",
@@ -136,14 +135,33 @@ final class ClusterJoinPolicyTest {
             ClusterJoinPhase.JOINS,
             Optional.of(OURS),
             List.of(resident(2, "b:1")),
-            ProtocolVersions.NEWEST + 1,
+            protocol,
             "",
             List.of(),
             false));
+    return a.next(0);
+  }
 
-    assertThat(a.next(0))
+  @Test
+  void refusesClusterWithNewerProtocol() {
+    assertThat(afterMemberReports(ProtocolVersions.NEWEST + 1))
         .isInstanceOfSatisfying(
             Action.Refuse.class, r -> assertThat(r.why()).contains("b:1 uses protocol"));
+  }
+
+  @Test
+  void refusesRunningClusterFromBeforeRelease02() {
+    assertThat(afterMemberReports(ProtocolVersions.RELEASE_0_2 - 1))
+        .isInstanceOfSatisfying(
+            Action.Refuse.class, r -> assertThat(r.why()).contains("stop all nodes"));
+  }
+
+  @Test
+  void joinsUpgradedNodeWhateverProtocolItsClusterStores() {
+    for (int stored = ProtocolVersions.FIRST; stored <= ProtocolVersions.NEWEST; stored++) {
+      assertThat(afterMemberReports(PeerProbeResult.Node.reportedProtocol(stored)))
+          .isEqualTo(new Action.Join(List.of("b:1")));
+    }
   }
 
   @Test
