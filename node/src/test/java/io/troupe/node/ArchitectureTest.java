@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -16,6 +17,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.lsm.Compression;
 import io.troupe.lsm.CorruptionException;
 import io.troupe.lsm.Index;
@@ -125,4 +127,19 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("org.apache.pekko..");
+
+  /** These classes continue the gateway actor's own work. All others must send a named request. */
+  @ArchTest
+  static final ArchRule ONLY_CONTINUATIONS_RESUME_THE_GATEWAY_ACTOR =
+      noClasses()
+          .that()
+          .haveNameNotMatching(
+              ".*\\.(GatewayActorTimer|WriteMemoryBudget|OpenFileTable|SmallFilePrefetcher|ChangeBarrier)")
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.<JavaAccess<?>>describe(
+                  "the gateway actor receives a closure",
+                  access ->
+                      access.getTargetOwner().isAssignableTo(GatewayMailbox.class)
+                          && access.getName().matches("run|execute|deliver")));
 }

@@ -20,7 +20,7 @@ public interface GatewayMailbox extends Executor {
   @Override
   void execute(Runnable event);
 
-  /** Runs an action in the actor, and at once if the caller is the actor. */
+  /** Continues the actor's own work in the actor, and at once if the caller is the actor. */
   default void run(Runnable action) {
     action.run();
   }
@@ -30,13 +30,19 @@ public interface GatewayMailbox extends Executor {
     event.run();
   }
 
+  /** Whether the caller is the actor. */
+  default boolean isCurrent() {
+    return true;
+  }
+
   /**
-   * Starts a task that is no file system operation, such as the administration of snapshots or
-   * quotas, in the actor and with the caller's idempotency record. Unless the caller is the actor,
-   * the result completes outside it.
+   * Sends a request from outside the actor, with the caller's idempotency record. The reply
+   * completes outside the actor.
+   *
+   * @param <T> the result of the component's method that the request stands for
    */
-  default <T> CompletionStage<T> call(Supplier<CompletionStage<T>> operation) {
-    return operation.get();
+  default <T> CompletionStage<T> forward(AdminRequest request) {
+    throw new IllegalStateException("no gateway actor can receive " + request);
   }
 
   /** Returns a stage that completes in the actor. Only the actor may call this. */

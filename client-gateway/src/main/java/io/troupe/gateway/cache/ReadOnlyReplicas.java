@@ -19,6 +19,7 @@ import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.rpc.ClusterRpcClient;
@@ -77,14 +78,13 @@ public final class ReadOnlyReplicas {
     if (!ClusterFeature.SITES.isEnabled(cluster.view())) {
       return UpgradeRequired.refusal();
     }
-    return cluster
-        .mailbox()
-        .call(
-            () ->
-                AsyncResultCombinators.map(
-                    retry.whileUnanswered(
-                        () -> cluster.<SiteTopology>askDirectory(DirServiceCommand.GetSites::new)),
-                    topology -> CacheLocator.of(cluster.view(), topology).sites()));
+    if (!cluster.mailbox().isCurrent()) {
+      return cluster.mailbox().forward(new AdminRequest.ListSites());
+    }
+    return AsyncResultCombinators.map(
+        retry.whileUnanswered(
+            () -> cluster.<SiteTopology>askDirectory(DirServiceCommand.GetSites::new)),
+        topology -> CacheLocator.of(cluster.view(), topology).sites());
   }
 
   /**
@@ -96,6 +96,11 @@ public final class ReadOnlyReplicas {
    */
   public CompletionStage<Result<ReplicaCompleteness>> fill(
       long inode, String site, Instant pinnedUntil, LongConsumer progress) {
+    if (!cluster.mailbox().isCurrent()) {
+      return cluster
+          .mailbox()
+          .forward(new AdminRequest.PinFile(inode, site, pinnedUntil, progress));
+    }
     // At least 1, because 0 would pin nothing, and the fill would never end.
     long untilMillis =
         pinnedUntil.isAfter(Instant.ofEpochMilli(1))
@@ -114,6 +119,9 @@ public final class ReadOnlyReplicas {
 
   /** Returns how much of a file's current data the readers in a site find in its caches. */
   public CompletionStage<Result<ReplicaCompleteness>> completeness(long inode, String site) {
+    if (!cluster.mailbox().isCurrent()) {
+      return cluster.mailbox().forward(new AdminRequest.GetCompleteness(inode, site));
+    }
     return forEachPage(
         inode,
         site,
@@ -126,6 +134,9 @@ public final class ReadOnlyReplicas {
    * Lets the online caches of a site evict a file's data. Fails with EACCES for a restricted key.
    */
   public CompletionStage<Result<Done>> unpin(long inode, String site) {
+    if (!cluster.mailbox().isCurrent()) {
+      return cluster.mailbox().forward(new AdminRequest.UnpinFile(inode, site));
+    }
     return AsyncResultCombinators.map(
         forEachPage(
             inode,
@@ -144,19 +155,16 @@ public final class ReadOnlyReplicas {
     if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view())) {
       return UpgradeRequired.refusal();
     }
+    if (!cluster.mailbox().isCurrent()) {
+      return cluster.mailbox().forward(new AdminRequest.UnpinVolume(volume, site));
+    }
     ObjectRequest root =
         ObjectRequest.of(
             ObjectRequest.Kind.READ,
             ObjectTarget.live(new FileId(volume, FileId.ROOT_INODE), 0, 0),
             new ObjectExtent(0, 0, 0));
-    return cluster
-        .mailbox()
-        .call(
-            () ->
-                retry.whileUnanswered(
-                    () ->
-                        ReplicaPage.tellAllCaches(
-                            cluster, io, site, root, new CacheRequest.UnpinVolume())));
+    return retry.whileUnanswered(
+        () -> ReplicaPage.tellAllCaches(cluster, io, site, root, new CacheRequest.UnpinVolume()));
   }
 
   private CompletionStage<Result<ReplicaCompleteness>> forEachPage(
@@ -169,9 +177,7 @@ public final class ReadOnlyReplicas {
     if (!ClusterFeature.SITES.isEnabled(cluster.view())) {
       return UpgradeRequired.refusal();
     }
-    return cluster
-        .mailbox()
-        .call(() -> repeatWhileMigrated(() -> pass(inode, site, operation), onRestart, MAX_PASSES));
+    return repeatWhileMigrated(() -> pass(inode, site, operation), onRestart, MAX_PASSES);
   }
 
   /** Starts again from the first page, because a migration gives all objects new versions. */

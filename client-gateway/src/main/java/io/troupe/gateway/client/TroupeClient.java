@@ -279,7 +279,7 @@ public final class TroupeClient implements AutoCloseable {
 
   private void report() {
     ClusterView view = cluster.view();
-    open.forEach((fs, actors) -> actors.gateway().deliver(() -> report(fs, view)));
+    open.forEach((fs, actors) -> actors.gateway().reportDue(view));
     remote.ifPresent(o -> o.port().refresh());
     sessions.ifPresent(s -> s.tick(this::replaceSessions));
   }
@@ -311,19 +311,32 @@ public final class TroupeClient implements AutoCloseable {
     open.replaceAll(
         (fs, former) -> {
           ActorRef<SessionEvent> session = session(fs::heard);
-          former
-              .gateway()
-              .execute(
-                  () -> {
-                    if (open.containsKey(fs)) {
-                      fs.continueAs(session);
-                      replacedSessions.add(new ReplacedSession(fs, former.session()));
-                    } else { // the volume was closed meanwhile, and gets no further reports
-                      stopSessionActor(former.session());
-                    }
-                  });
+          former.gateway().sessionExpired(former.session(), session);
           return new VolumeActors(former.gateway(), session);
         });
+  }
+
+  private final class VolumeClient implements VolumeGatewayActor.Client {
+    private final VolumeFileSystem fs;
+
+    VolumeClient(VolumeFileSystem fs) {
+      this.fs = fs;
+    }
+
+    @Override
+    public void onReportDue(ClusterView view) {
+      report(fs, view);
+    }
+
+    @Override
+    public void onSessionExpired(ActorRef<SessionEvent> former, ActorRef<SessionEvent> next) {
+      if (open.containsKey(fs)) {
+        fs.continueAs(next);
+        replacedSessions.add(new ReplacedSession(fs, former));
+      } else { // the volume was closed meanwhile, and gets no further reports
+        stopSessionActor(former);
+      }
+    }
   }
 
   private ActorRef<SessionEvent> session(Consumer<SessionEvent> client) {
@@ -590,6 +603,7 @@ public final class TroupeClient implements AutoCloseable {
     if (consistency == Consistency.STRICT) {
       fs.offerDelegations();
     }
+    gateway.openedBy(new VolumeClient(fs));
     created.complete(fs);
     open.put(fs, new VolumeActors(gateway, session));
     return fs;

@@ -16,6 +16,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.time.Duration;
@@ -104,11 +105,10 @@ public final class DelegationClient implements Delegations {
 
   @Override
   public CompletionStage<Void> end() {
-    return context
-        .cluster()
-        .mailbox()
-        .call(
-            () -> leases.map(DelegationLeaseRenewer::releaseAll).orElseGet(Delegations.super::end));
+    if (!context.cluster().mailbox().isCurrent()) {
+      return context.cluster().mailbox().forward(new AdminRequest.ReturnDelegations());
+    }
+    return leases.map(DelegationLeaseRenewer::releaseAll).orElseGet(Delegations.super::end);
   }
 
   // ---- cache lookups

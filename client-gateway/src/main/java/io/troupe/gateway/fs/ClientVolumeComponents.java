@@ -52,7 +52,6 @@ import io.troupe.gateway.snapshot.SnapshotDataReader;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.snapshot.SnapshotRpcClient;
-import io.troupe.gateway.snapshot.VolumeSnapshots;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -102,7 +101,7 @@ final class ClientVolumeComponents {
   final XattrOperations xattrs;
   final FsyncOperations syncs;
   final SnapshotParticipant quiesce;
-  final VolumeSnapshots snapshots;
+  final ClusterVolumeSnapshots snapshots;
   final SnapshotCatalog snapshotCatalog;
   final SnapshotFileHandles snapshotHandles;
   final SnapshotInodeReader snapshotInodes;

@@ -7,7 +7,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
-import io.troupe.gateway.actor.GatewayMailbox;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.io.GatewayActorTimer;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.locks.ClientLocks;
@@ -39,11 +39,27 @@ public final class FileLocks {
 
   /** Returns the locks of files that no other client can access. */
   public static FileLocks localOnly(Timer timer) {
-    GatewayMailbox mailbox = VolumeGatewayActor.withoutActorSystem();
+    VolumeGatewayActor mailbox = VolumeGatewayActor.withoutActorSystem();
     var locks = new ClientLocks(FileLockBackend.LOCAL_ONLY, new GatewayActorTimer(timer, mailbox));
-    return new FileLocks(
-        locks,
-        r -> mailbox.call(() -> GatewayRequestHandler.typed(GatewayRequestHandler.lock(locks, r))));
+    mailbox.own(new LocksOnly(locks));
+    return new FileLocks(locks, mailbox::ask);
+  }
+
+  /** The state of an actor without a volume, which receives only lock requests. */
+  private record LocksOnly(ClientLocks locks) implements VolumeGatewayActor.Handler {
+    @Override
+    public <T> CompletionStage<Result<T>> start(GatewayRequest<T> request) {
+      return GatewayRequestHandler.typed(
+          GatewayRequestHandler.lock(locks, (GatewayRequest.Locking<T>) request));
+    }
+
+    @Override
+    public CompletionStage<?> administer(AdminRequest request) {
+      throw new IllegalStateException("no volume can receive " + request);
+    }
+
+    @Override
+    public void on(GatewayCommand.Notification notification) {}
   }
 
   private <T> CompletionStage<Result<T>> ask(GatewayRequest.Locking<T> request) {

@@ -1,13 +1,13 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.NoSerializationVerificationNeeded;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +18,8 @@ sealed interface GatewayCommand extends NoSerializationVerificationNeeded {
   record Ask<T>(GatewayRequest<T> request, PendingCall<Result<T>> replyTo)
       implements GatewayCommand {}
 
-  /** See {@link GatewayMailbox#call}. */
-  record RunTask<T>(Supplier<CompletionStage<T>> task, PendingCall<T> replyTo)
-      implements GatewayCommand {}
+  /** See {@link GatewayMailbox#forward}. */
+  record Administer<T>(AdminRequest request, PendingCall<T> replyTo) implements GatewayCommand {}
 
   /** A server has replied or timed out, or work outside the actor has ended. */
   record Replied<T>(CompletableFuture<T> request, T value, @Nullable Throwable failure)
@@ -48,6 +47,13 @@ sealed interface GatewayCommand extends NoSerializationVerificationNeeded {
   record Close() implements Notification {}
 
   record AbandonUnflushed() implements Notification {}
+
+  /** The client's periodic timer has fired. */
+  record ReportDue(ClusterView view) implements GatewayCommand {}
+
+  /** A node without durable sessions has expired the volume's session. */
+  record SessionExpired(ActorRef<SessionEvent> former, ActorRef<SessionEvent> next)
+      implements GatewayCommand {}
 
   record Stop() implements GatewayCommand {}
 }

@@ -13,11 +13,14 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.snapshot.SnapshotFileHandles;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.succession.IdempotencyRecord;
+import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -27,8 +30,10 @@ import java.util.function.Supplier;
  * to the gateway actor.
  */
 record GatewayRequestHandler(
-    ClientVolumeComponents parts, SnapshotRouter router, OpenVolumeLifecycle lifecycle) {
-  <T> CompletionStage<Result<T>> start(GatewayRequest<T> request) {
+    ClientVolumeComponents parts, SnapshotRouter router, OpenVolumeLifecycle lifecycle)
+    implements VolumeGatewayActor.Handler {
+  @Override
+  public <T> CompletionStage<Result<T>> start(GatewayRequest<T> request) {
     return typed(
         switch (request) {
           case GatewayRequest.InodeRead<?> r -> readInode(r);
@@ -39,6 +44,36 @@ record GatewayRequestHandler(
           case GatewayRequest.Control<?> r -> control(r);
           case GatewayRequest.Locking<?> r -> lock(parts.locks, r);
         });
+  }
+
+  @Override
+  public CompletionStage<?> administer(AdminRequest request) {
+    return switch (request) {
+      case AdminRequest.EnableQuotas c ->
+          VolumeFeatureSwitch.change(parts.cluster, c.volumeName(), VolumeFeature.QUOTAS, true);
+      case AdminRequest.PollFeed c ->
+          new Feeds(parts.volume, parts.cluster, parts.mrc)
+              .notices(c.partition(), c.from(), c.waits());
+      case AdminRequest.ReturnDelegations _ -> parts.holder.end();
+      case AdminRequest.AskPartition<?> c -> askPartition(c);
+      case AdminRequest.ListSites _ -> parts.readOnlyReplicas.sites();
+      case AdminRequest.PinFile c ->
+          parts.readOnlyReplicas.fill(c.inode(), c.site(), c.until(), c.progress());
+      case AdminRequest.GetCompleteness c ->
+          parts.readOnlyReplicas.completeness(c.inode(), c.site());
+      case AdminRequest.UnpinFile c -> parts.readOnlyReplicas.unpin(c.inode(), c.site());
+      case AdminRequest.UnpinVolume c -> parts.readOnlyReplicas.unpinVolume(c.volume(), c.site());
+      case AdminRequest.Snapshots c -> parts.snapshots.start(c);
+    };
+  }
+
+  private static <T> CompletionStage<Result<T>> askPartition(AdminRequest.AskPartition<T> c) {
+    return c.client().ask(c.partition(), c.command());
+  }
+
+  @Override
+  public void on(GatewayCommand.Notification notification) {
+    lifecycle.on(notification);
   }
 
   @SuppressWarnings("unchecked") // a pattern does not tell the compiler the request's reply type

@@ -1,7 +1,10 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.actor.GatewayActorRunner;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.succession.IdempotencyRecord;
@@ -55,7 +58,24 @@ public final class VolumeGatewayActor implements GatewayMailbox {
 
   private IdempotencyRecord memo = IdempotencyRecord.NONE;
 
-  private volatile @Nullable GatewayRequestHandler handler;
+  private volatile @Nullable Handler handler;
+  private volatile @Nullable Client client;
+
+  /** Serves the messages with the state that the actor owns. */
+  interface Handler {
+    <T> CompletionStage<Result<T>> start(GatewayRequest<T> request);
+
+    CompletionStage<?> administer(AdminRequest request);
+
+    void on(GatewayCommand.Notification notification);
+  }
+
+  /** The client that opened the volume, and that manages its sessions. The actor calls it. */
+  public interface Client {
+    void onReportDue(ClusterView view);
+
+    void onSessionExpired(ActorRef<SessionEvent> former, ActorRef<SessionEvent> next);
+  }
 
   private VolumeGatewayActor() {}
 
@@ -75,11 +95,19 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   }
 
   /** Gives the actor its state, which is created later because it needs the mailbox. */
-  void own(GatewayRequestHandler state) {
+  void own(Handler state) {
     handler = state;
   }
 
-  private GatewayRequestHandler handler() {
+  public void openedBy(Client opener) {
+    client = opener;
+  }
+
+  private Client client() {
+    return Objects.requireNonNull(client, "the gateway actor has no client yet");
+  }
+
+  private Handler handler() {
     return Objects.requireNonNull(handler, "the gateway actor has no volume yet");
   }
 
@@ -132,8 +160,10 @@ public final class VolumeGatewayActor implements GatewayMailbox {
       case GatewayCommand.Ask<?> ask -> onAsk(ask);
       case GatewayCommand.Replied<?> reply -> onReplied(reply);
       case GatewayCommand.Resume resume -> resume.continuation().run();
-      case GatewayCommand.Notification notification -> handler().lifecycle().on(notification);
-      case GatewayCommand.RunTask<?> task -> onRunTask(task);
+      case GatewayCommand.Notification notification -> handler().on(notification);
+      case GatewayCommand.Administer<?> ask -> onAdminister(ask);
+      case GatewayCommand.ReportDue due -> client().onReportDue(due.view());
+      case GatewayCommand.SessionExpired e -> client().onSessionExpired(e.former(), e.next());
       case GatewayCommand.Stop _ -> {}
     }
   }
@@ -143,9 +173,11 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     ask.replyTo().completeWith(startOrFail(() -> handler().start(ask.request())));
   }
 
-  private <T> void onRunTask(GatewayCommand.RunTask<T> run) {
-    memo = run.replyTo().memo;
-    run.replyTo().completeWith(startOrFail(run.task()));
+  @SuppressWarnings("unchecked") // the reply types belong to packages that depend on AdminRequest
+  private <T> void onAdminister(GatewayCommand.Administer<T> ask) {
+    memo = ask.replyTo().memo;
+    ask.replyTo()
+        .completeWith(startOrFail(() -> (CompletionStage<T>) handler().administer(ask.request())));
   }
 
   private static <T> void onReplied(GatewayCommand.Replied<T> reply) {
@@ -199,6 +231,16 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     };
   }
 
+  /** Starts the periodic work. The calling thread may run the actor. */
+  public void reportDue(ClusterView view) {
+    handleOrSend(new GatewayCommand.ReportDue(view), true);
+  }
+
+  /** Queues the move to a new session. The calling thread may hold locks. */
+  public void sessionExpired(ActorRef<SessionEvent> former, ActorRef<SessionEvent> next) {
+    send(new GatewayCommand.SessionExpired(former, next), false);
+  }
+
   /** Stops the actor after the messages that it has now. */
   public void stop() {
     send(new GatewayCommand.Stop(), false);
@@ -231,7 +273,8 @@ public final class VolumeGatewayActor implements GatewayMailbox {
     }
   }
 
-  private boolean isCurrent() {
+  @Override
+  public boolean isCurrent() {
     return Thread.currentThread().equals(processingThread);
   }
 
@@ -263,12 +306,9 @@ public final class VolumeGatewayActor implements GatewayMailbox {
   }
 
   @Override
-  public <T> CompletionStage<T> call(Supplier<CompletionStage<T>> operation) {
-    if (isCurrent()) {
-      return operation.get();
-    }
+  public <T> CompletionStage<T> forward(AdminRequest request) {
     PendingCall<T> call = new PendingCall<>();
-    send(new GatewayCommand.RunTask<>(operation, call), isRequestThread());
+    send(new GatewayCommand.Administer<>(request, call), isRequestThread());
     return call.takeResult();
   }
 

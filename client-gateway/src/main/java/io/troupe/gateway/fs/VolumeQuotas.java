@@ -19,6 +19,7 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.SubtreeHardLinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.UpgradeRequired;
@@ -249,11 +250,7 @@ public final class VolumeQuotas {
         return;
       }
       await(
-          mrc.mailbox()
-              .call(
-                  () ->
-                      VolumeFeatureSwitch.change(
-                          cluster, volumeRecord.name(), VolumeFeature.QUOTAS, true)));
+          mrc.mailbox().<Result<Done>>forward(new AdminRequest.EnableQuotas(volumeRecord.name())));
       Thread.sleep(PROPAGATION_DELAY);
     }
     // Reverse order: until the first partition has the limit, it lends any amount to the others.

@@ -22,6 +22,7 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.io.ProcessIdentity;
@@ -54,7 +55,7 @@ import org.slf4j.LoggerFactory;
  * Sends requests to Volumes and Files, and retries those that get no reply. Applications see only a
  * pause while an MRC restarts or fails over, and EIO if that exceeds the timeout.
  */
-public final class MetadataRpcClient {
+public final class MetadataRpcClient implements AdminRequest.PartitionClient {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataRpcClient.class);
 
   /** Starts with "@", so it cannot be mistaken for the name of a key. */
@@ -332,16 +333,15 @@ public final class MetadataRpcClient {
   }
 
   /** Sends an idempotent request, with retries. Any thread may call this. */
+  @Override
   public <T> CompletionStage<Result<T>> ask(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    return mailbox()
-        .call(
-            () ->
-                behindDeferred(
-                    partition,
-                    () ->
-                        logIfEio(
-                            partition, retry.whileUnanswered(() -> attempt(partition, command)))));
+    if (!mailbox().isCurrent()) {
+      return mailbox().forward(new AdminRequest.AskPartition<>(this, partition, command));
+    }
+    return behindDeferred(
+        partition,
+        () -> logIfEio(partition, retry.whileUnanswered(() -> attempt(partition, command))));
   }
 
   private <T> CompletionStage<Result<T>> attempt(

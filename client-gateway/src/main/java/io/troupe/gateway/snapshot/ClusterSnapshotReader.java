@@ -18,6 +18,7 @@ import io.troupe.actors.volume.SnapshotInodeChange;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.SnapshotScanPage;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.io.BatchingObjectIo;
 import java.lang.foreign.MemorySegment;
@@ -280,8 +281,14 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
 
   private CompletionStage<Result<PrefetchingPageIterator.Page<Long>>> objectPage(
       long inode, int since, int column, long from, long end) {
+    GatewayMailbox mailbox = rpc.mrc().mailbox();
+    CompletionStage<Result<ReplicaExtents>> extents =
+        mailbox.isCurrent()
+            ? data.extents(info.number(), since, inode, column, from)
+            : mailbox.forward(
+                new AdminRequest.ListExtents(info.number(), since, inode, column, from));
     return AsyncResultCombinators.map(
-        rpc.mrc().mailbox().call(() -> data.extents(info.number(), since, inode, column, from)),
+        extents,
         page ->
             new PrefetchingPageIterator.Page<>(
                 page.extents().stream()
@@ -297,9 +304,14 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
   @Override
   public CompletionStage<Result<Integer>> read(
       SnapshotInode file, long offset, MemorySegment destination) {
-    return rpc.mrc()
-        .mailbox()
-        .call(() -> data.read(info.number(), file.attributes(), offset, destination));
+    if (!rpc.mrc().mailbox().isCurrent()) {
+      return rpc.mrc()
+          .mailbox()
+          .forward(
+              new AdminRequest.ReadSnapshotFile(
+                  info.number(), file.attributes(), offset, destination));
+    }
+    return data.read(info.number(), file.attributes(), offset, destination);
   }
 
   @Override
@@ -314,34 +326,34 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
               + " bytes");
     }
     List<Attributes> attributes = files.stream().map(SnapshotInode::attributes).toList();
-    GatewayMailbox mailbox = rpc.mrc().mailbox();
-    CompletionStage<List<CompletionStage<Result<byte[]>>>> started =
-        mailbox.call(
-            () -> {
-              // A read that has to wait for its location would miss the batch.
-              var located =
-                  attributes.stream()
-                      .filter(file -> file.sizeBytes() > 0)
-                      .map(
-                          file ->
-                              AsyncResultCombinators.map(
-                                  data.layouts().get(info.number(), file.inode()),
-                                  xlocs -> Done.DONE))
-                      .toList();
-              return AsyncResultCombinators.allOf(located)
-                  .thenApply(
-                      outcome -> {
-                        List<CompletionStage<Result<byte[]>>> reads = new ArrayList<>();
-                        BatchingObjectIo.together(
-                            () ->
-                                attributes.forEach(
-                                    file -> reads.add(mailbox.pipeOut(readWhole(file)))));
-                        return reads;
-                      });
-            });
+    var started = startReads(attributes);
     return IntStream.range(0, attributes.size())
         .mapToObj(i -> started.thenCompose(reads -> reads.get(i)))
         .toList();
+  }
+
+  CompletionStage<List<CompletionStage<Result<byte[]>>>> startReads(List<Attributes> attributes) {
+    GatewayMailbox mailbox = rpc.mrc().mailbox();
+    if (!mailbox.isCurrent()) {
+      return mailbox.forward(new AdminRequest.ReadSmallFiles(info, attributes));
+    }
+    // A read that has to wait for its location would miss the batch.
+    var located =
+        attributes.stream()
+            .filter(file -> file.sizeBytes() > 0)
+            .map(
+                file ->
+                    AsyncResultCombinators.map(
+                        data.layouts().get(info.number(), file.inode()), xlocs -> Done.DONE))
+            .toList();
+    return AsyncResultCombinators.allOf(located)
+        .thenApply(
+            outcome -> {
+              List<CompletionStage<Result<byte[]>>> reads = new ArrayList<>();
+              BatchingObjectIo.together(
+                  () -> attributes.forEach(file -> reads.add(mailbox.pipeOut(readWhole(file)))));
+              return reads;
+            });
   }
 
   private CompletionStage<Result<byte[]>> readWhole(Attributes file) {

@@ -10,6 +10,7 @@ import io.troupe.actors.snapshot.SnapshotList;
 import io.troupe.actors.snapshot.SnapshotSchedule;
 import io.troupe.actors.volume.SnapshotInodeChange;
 import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.rpc.UpgradeRequired;
 import java.time.Duration;
 import java.util.List;
@@ -48,10 +49,11 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
 
   @Override
   public CompletionStage<Result<SnapshotInfo>> create(String name, SnapshotInfo.Origin origin) {
+    if (!rpc.mrc().mailbox().isCurrent()) {
+      return rpc.mrc().mailbox().forward(new AdminRequest.CreateSnapshot(name, origin));
+    }
     long token = lastToken.incrementAndGet();
-    return rpc.mrc()
-        .mailbox()
-        .call(() -> create(name, origin, token, rpc.retry().timer().awakeNanos()));
+    return create(name, origin, token, rpc.retry().timer().awakeNanos());
   }
 
   private CompletionStage<Result<SnapshotInfo>> create(
@@ -98,7 +100,7 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
   private CompletionStage<Result<Done>> remove(int number) {
     return AsyncResultCombinators.then(
         rpc.<Done>askCoordinator(r -> new SnapshotRequest.Remove(number, r)),
-        done -> rpc.mrc().mailbox().call(() -> whenHidden(number)));
+        done -> whenHidden(number));
   }
 
   /**
@@ -106,6 +108,9 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
    * then.
    */
   private CompletionStage<Result<Done>> whenHidden(int number) {
+    if (!rpc.mrc().mailbox().isCurrent()) {
+      return rpc.mrc().mailbox().forward(new AdminRequest.AwaitSnapshotHidden(number));
+    }
     CompletableFuture<Result<Done>> hidden =
         rpc.retry().timer().delayed(HIDE_TIMEOUT, Result.ok(Done.DONE));
     probe(number, rpc.partitionsFrom(0), hidden);
@@ -163,5 +168,24 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
   @Override
   public SnapshotReader reader(SnapshotInfo snapshot) {
     return new ClusterSnapshotReader(snapshot, rpc, data);
+  }
+
+  /** Serves a forwarded request. Only the gateway actor may call this. */
+  public CompletionStage<?> start(AdminRequest.Snapshots request) {
+    return switch (request) {
+      case AdminRequest.CreateSnapshot c -> create(c.name(), c.origin());
+      case AdminRequest.AwaitSnapshotHidden c -> whenHidden(c.snapshot());
+      case AdminRequest.MeasureSnapshots c ->
+          new ObjectStoreScanner(rpc, c.view()).exclusiveBytes();
+      case AdminRequest.ListChangedFiles c ->
+          new ObjectStoreScanner(rpc, c.view())
+              .changedFiles(c.since(), c.snapshot(), c.fromInode(), c.maxFiles());
+      case AdminRequest.ListExtents c ->
+          data.extents(c.snapshot(), c.since(), c.inode(), c.column(), c.fromObject());
+      case AdminRequest.ReadSnapshotFile c ->
+          data.read(c.snapshot(), c.file(), c.offset(), c.destination());
+      case AdminRequest.ReadSmallFiles c ->
+          new ClusterSnapshotReader(c.snapshot(), rpc, data).startReads(c.files());
+    };
   }
 }

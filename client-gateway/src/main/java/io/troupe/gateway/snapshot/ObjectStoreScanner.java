@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.gateway.actor.AdminRequest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,42 +56,40 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, ClusterView view) {
    */
   CompletionStage<Result<PrefetchingPageIterator.Page<Long>>> changedFiles(
       int since, int snapshot, long fromInode, int maxFiles) {
-    return rpc.mrc()
-        .mailbox()
-        .call(
-            () -> {
-              NavigableSet<Long> files = new TreeSet<>();
-              var scanned =
-                  scanUntilStable(
-                      1,
-                      files,
-                      () ->
-                          this.<StoreSnapshotRequest.ChangedFiles>scanAll(
-                              (position, r) ->
-                                  new StoreSnapshotRequest.ListChanged(
-                                      since, snapshot, position, r),
-                              page -> {
-                                page.inodes().stream()
-                                    .filter(inode -> inode >= fromInode)
-                                    .forEach(files::add);
-                                while (files.size() > maxFiles) {
-                                  files.removeLast();
-                                }
-                                return page.next();
-                              }));
-              return AsyncResultCombinators.map(
-                  scanned,
-                  done -> {
-                    List<Long> first = List.copyOf(files);
-                    return new PrefetchingPageIterator.Page<>(
-                        first,
-                        first.size() < maxFiles
-                            ? Optional.empty()
-                            : Optional.of(
-                                () ->
-                                    changedFiles(since, snapshot, first.getLast() + 1, maxFiles)));
-                  });
-            });
+    if (!rpc.mrc().mailbox().isCurrent()) {
+      return rpc.mrc()
+          .mailbox()
+          .forward(new AdminRequest.ListChangedFiles(view, since, snapshot, fromInode, maxFiles));
+    }
+    NavigableSet<Long> files = new TreeSet<>();
+    var scanned =
+        scanUntilStable(
+            1,
+            files,
+            () ->
+                this.<StoreSnapshotRequest.ChangedFiles>scanAll(
+                    (position, r) ->
+                        new StoreSnapshotRequest.ListChanged(since, snapshot, position, r),
+                    page -> {
+                      page.inodes().stream()
+                          .filter(inode -> inode >= fromInode)
+                          .forEach(files::add);
+                      while (files.size() > maxFiles) {
+                        files.removeLast();
+                      }
+                      return page.next();
+                    }));
+    return AsyncResultCombinators.map(
+        scanned,
+        done -> {
+          List<Long> first = List.copyOf(files);
+          return new PrefetchingPageIterator.Page<>(
+              first,
+              first.size() < maxFiles
+                  ? Optional.empty()
+                  : Optional.of(
+                      () -> changedFiles(since, snapshot, first.getLast() + 1, maxFiles)));
+        });
   }
 
   /**
@@ -133,21 +132,18 @@ record ObjectStoreScanner(SnapshotRpcClient rpc, ClusterView view) {
 
   /** See {@link VolumeSnapshots#exclusiveBytes}. */
   CompletionStage<Result<Map<Integer, Long>>> exclusiveBytes() {
-    return rpc.mrc()
-        .mailbox()
-        .call(
-            () -> {
-              Map<Integer, Long> sums = new HashMap<>();
-              var scanned =
-                  this.<StoreSnapshotRequest.Measured>scanAll(
-                      StoreSnapshotRequest.Measure::new,
-                      page -> {
-                        page.sizes()
-                            .forEach(size -> sums.merge(size.snapshot(), size.bytes(), Long::sum));
-                        return page.next();
-                      });
-              return AsyncResultCombinators.map(scanned, done -> Map.copyOf(sums));
+    if (!rpc.mrc().mailbox().isCurrent()) {
+      return rpc.mrc().mailbox().forward(new AdminRequest.MeasureSnapshots(view));
+    }
+    Map<Integer, Long> sums = new HashMap<>();
+    var scanned =
+        this.<StoreSnapshotRequest.Measured>scanAll(
+            StoreSnapshotRequest.Measure::new,
+            page -> {
+              page.sizes().forEach(size -> sums.merge(size.snapshot(), size.bytes(), Long::sum));
+              return page.next();
             });
+    return AsyncResultCombinators.map(scanned, done -> Map.copyOf(sums));
   }
 
   /**

@@ -62,22 +62,18 @@ public record SnapshotRpcClient(
                 r -> new VolumeCommand.At(snapshot, read.apply(r))));
   }
 
+  /** Unlike the other methods, this one is confined to the gateway actor. */
   <T> CompletionStage<Result<T>> askStore(
       OsdId store, Function<ActorRef<Result<T>>, StoreSnapshotRequest> request) {
     FileId root = new FileId(volume, FileId.ROOT_INODE);
     return ifSupported(
         () ->
-            mrc.mailbox()
-                .call(
-                    () ->
-                        retry.whileUnanswered(
-                            () ->
-                                cluster
-                                    .<T>askReplica(
-                                        store,
-                                        root,
-                                        r -> new ReplicaCommand.Snapshots(request.apply(r)))
-                                    .thenApply(SnapshotRpcClient::eagainIfTransient))));
+            retry.whileUnanswered(
+                () ->
+                    cluster
+                        .<T>askReplica(
+                            store, root, r -> new ReplicaCommand.Snapshots(request.apply(r)))
+                        .thenApply(SnapshotRpcClient::eagainIfTransient)));
   }
 
   /** Reports the transient errors of an OSD as EAGAIN. */

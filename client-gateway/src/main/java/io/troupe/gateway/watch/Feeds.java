@@ -10,6 +10,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +35,10 @@ public record Feeds(VolumeId volume, ClusterRpcClient cluster, MetadataRpcClient
 
   @Override
   public CompletionStage<Result<Notices>> notices(int partition, long from, boolean waits) {
-    return mrc.mailbox().call(() -> poll(new PartitionId(volume, partition), from, waits));
+    if (!mrc.mailbox().isCurrent()) {
+      return mrc.mailbox().forward(new AdminRequest.PollFeed(partition, from, waits));
+    }
+    return poll(new PartitionId(volume, partition), from, waits);
   }
 
   private CompletionStage<Result<Notices>> poll(PartitionId id, long from, boolean waits) {

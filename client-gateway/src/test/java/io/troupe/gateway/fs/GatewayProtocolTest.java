@@ -14,6 +14,7 @@ import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.io.FileDataLocator;
 import io.troupe.gateway.io.RetryExecutor;
@@ -139,5 +140,17 @@ final class GatewayProtocolTest {
 
     assertThat(waiting).succeedsWithin(LIMIT).isEqualTo(Result.failed(Errno.EINTR));
     assertThat(answer(new GatewayRequest.IsDone()).orThrow()).isTrue();
+  }
+
+  @Test
+  void pollsAChangeFeedForACallerOutsideTheActor() {
+    CompletionStage<Object> notices = gateway.forward(new AdminRequest.PollFeed(0, 5, true));
+
+    volume
+        .expectMessageClass(VolumeCommand.Watch.class, LIMIT)
+        .replyTo()
+        .tell(Result.failed(Errno.ESTALE));
+
+    assertThat(notices).succeedsWithin(LIMIT).isEqualTo(Result.failed(Errno.ESTALE));
   }
 }

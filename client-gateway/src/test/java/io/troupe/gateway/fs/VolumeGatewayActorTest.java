@@ -6,18 +6,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.errors.Result;
+import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class VolumeGatewayActorTest {
@@ -30,17 +37,47 @@ final class VolumeGatewayActorTest {
   /** Unsynchronized, like the state that the actor owns. */
   private int counter;
 
+  private final AtomicInteger lastRequest = new AtomicInteger();
+  private final Map<AdminRequest, Supplier<? extends CompletionStage<?>>> scripts =
+      new ConcurrentHashMap<>();
+
+  @BeforeEach
+  void ownScriptedState() {
+    gateway.own(
+        new VolumeGatewayActor.Handler() {
+          @Override
+          public <T> CompletionStage<Result<T>> start(GatewayRequest<T> request) {
+            throw new AssertionError(request);
+          }
+
+          @Override
+          public CompletionStage<?> administer(AdminRequest request) {
+            return Objects.requireNonNull(scripts.get(request)).get();
+          }
+
+          @Override
+          public void on(GatewayCommand.Notification notification) {}
+        });
+  }
+
+  /** Sends a request that the actor serves with the script. */
+  private <T> CompletionStage<T> call(Supplier<CompletionStage<T>> script) {
+    var request = new AdminRequest.AwaitSnapshotHidden(lastRequest.incrementAndGet());
+    scripts.put(request, script);
+    return gateway.forward(request);
+  }
+
   @AfterAll
   static void stop() {
     KIT.shutdownTestKit();
   }
 
   private <T> T await(Supplier<T> query) {
-    return gateway.join(gateway.call(() -> completedFuture(query.get())));
+    return gateway.join(call(() -> completedFuture(query.get())));
   }
 
   private CompletionStage<Integer> increment() {
-    return gateway.call(() -> completedFuture(++counter));
+    return call(() -> completedFuture(++counter));
   }
 
   @Test
@@ -70,7 +107,7 @@ final class VolumeGatewayActorTest {
   @Test
   void aWaitForAResultEndsWhenTheActorStops() {
     assertThat(gateway.join(increment())).isEqualTo(1);
-    CompletionStage<Integer> unanswered = gateway.call(CompletableFuture::new);
+    CompletionStage<Integer> unanswered = call(CompletableFuture::new);
 
     gateway.stop();
 
@@ -85,7 +122,7 @@ final class VolumeGatewayActorTest {
   @Test
   void anErrorFailsOnlyItsOwnCall() {
     CompletionStage<Integer> failed =
-        gateway.call(
+        call(
             () -> {
               throw new OutOfMemoryError("broken");
             });
@@ -112,7 +149,7 @@ final class VolumeGatewayActorTest {
   void aCallersContinuationMayWaitForAnotherCall() {
     CompletableFuture<Integer> reply = new CompletableFuture<>();
     CompletionStage<Integer> second =
-        gateway.call(() -> gateway.pipeIn(reply)).thenApply(first -> await(() -> first + 1));
+        call(() -> gateway.pipeIn(reply)).thenApply(first -> await(() -> first + 1));
 
     reply.complete(1);
 

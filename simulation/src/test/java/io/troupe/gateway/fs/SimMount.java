@@ -472,11 +472,12 @@ final class SimMount implements OuterCache {
     server.die();
     server = new Client();
     var takeover = server.takeover();
-    var unused =
-        takeover
-            .mrc()
-            .mailbox()
-            .call(() -> takeover.metadataWriteBack().recover(backlogStore, OptionalLong.empty()));
+    takeover
+        .gateway()
+        .run(
+            () -> {
+              var unused = takeover.metadataWriteBack().recover(backlogStore, OptionalLong.empty());
+            });
   }
 
   /** The machine dies with its programs. It is mounted again within that time. */
