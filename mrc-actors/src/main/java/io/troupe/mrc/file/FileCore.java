@@ -6,6 +6,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.time.Backoff;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import java.time.Duration;
@@ -33,7 +34,10 @@ import org.slf4j.LoggerFactory;
 final class FileCore {
   private static final Logger LOG = LoggerFactory.getLogger(FileCore.class);
   static final int MAX_WAITING = 1_024;
-  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Backoff RETRY_DELAY = Backoff.ofMillis(1_000, 30_000);
+
+  /** About ten minutes, which outlasts the reboot of an OSD. */
+  private static final int MAX_STALLED_STEPS = 24;
 
   /** The steps of migrations; see {@link FileMigrationDriver}. */
   interface Migrations {
@@ -53,8 +57,10 @@ final class FileCore {
   private record TruncateEnded(Result<AttributesAndLayout> result, boolean wasFinishCut)
       implements Event {}
 
-  /** An OSD reports a failure only once, so it is kept for a caller that still polls. */
-  private record MigrationFailed(int copies, Result<ReplicasStatus> failure, long nanos)
+  private record MigrationAdvanced() implements Event {}
+
+  /** A step that no caller had requested has failed. */
+  private record MigrationFailed(int copies, Result.Failed<ReplicasStatus> failure, long nanos)
       implements Event {}
 
   private enum Retry implements Event {
@@ -71,7 +77,11 @@ final class FileCore {
   private final Deque<Queued> waiting = new ArrayDeque<>();
   private final Set<Retry> scheduled = EnumSet.noneOf(Retry.class);
   private Optional<MultiClientLockArbiter> locks = Optional.empty();
+
+  /** An OSD reports a failure only once, so it is kept for a caller that still polls. */
   private Optional<MigrationFailed> unreported = Optional.empty();
+
+  private int stalledSteps;
   private boolean isBusy;
   private boolean isStopping;
 
@@ -102,10 +112,7 @@ final class FileCore {
       case FileEntity.Resume.MIGRATION -> {
         // A write that timed out may have been committed after the recovery that followed it.
         if (!isBusy && state.migration().isEmpty()) {
-          run(
-              services.persist(new FileStateChange.MigrationSet(OptionalInt.empty())),
-              _ -> new StepEnded(),
-              _ -> {});
+          dropGoal();
         }
       }
       case FileEntity.Stop _ -> isStopping = true;
@@ -117,11 +124,11 @@ final class FileCore {
       }
       case StepEnded _ -> isBusy = false;
       case TruncateEnded ended -> truncateEnded(ended);
-      case MigrationFailed failed -> {
-        LOG.warn("file={} event=migration-failed cause=\"{}\"", file, failed.failure());
-        unreported = Optional.of(failed);
+      case MigrationAdvanced _ -> {
+        stalledSteps = 0;
         isBusy = false;
       }
+      case MigrationFailed failed -> migrationFailed(failed);
       default -> enqueue(command);
     }
     while (!isBusy && !waiting.isEmpty()) {
@@ -148,7 +155,7 @@ final class FileCore {
 
   private void schedule(Retry retry) {
     if (scheduled.add(retry)) {
-      services.tellSelf(RETRY_DELAY, retry);
+      services.tellSelf(RETRY_DELAY.delayAfter(retry == Retry.MIGRATION ? stalledSteps : 0), retry);
     }
   }
 
@@ -190,7 +197,11 @@ final class FileCore {
             .filter(f -> f.copies() == c.copies() && !isTooOld(f.nanos()))
             .ifPresentOrElse(
                 f -> c.replyTo().tell(f.failure()),
-                () -> run(migrations.advance(c.copies(), state.migration()), c.replyTo()));
+                () ->
+                    run(
+                        migrations.advance(c.copies(), state.migration()),
+                        r -> r instanceof Result.Ok<?> ? new MigrationAdvanced() : new StepEnded(),
+                        c.replyTo()::tell));
         unreported = Optional.empty();
       }
       case Retry.MIGRATION -> state.migration().ifPresent(this::continueMigration);
@@ -207,9 +218,31 @@ final class FileCore {
     run(
         migrations.advance(copies, OptionalInt.of(copies)),
         status ->
-            status instanceof Result.Failed<ReplicasStatus> f && !truncates.isTransient(f)
-                ? new MigrationFailed(copies, status, services.nanos())
-                : new StepEnded(),
+            status instanceof Result.Failed<ReplicasStatus> f
+                ? new MigrationFailed(copies, f, services.nanos())
+                : new MigrationAdvanced(),
+        _ -> {});
+  }
+
+  private void migrationFailed(MigrationFailed failed) {
+    isBusy = false;
+    boolean isFinal = !truncates.isTransient(failed.failure());
+    boolean hasStalled = ++stalledSteps >= MAX_STALLED_STEPS;
+    if (isFinal || hasStalled) {
+      LOG.warn("file={} event=migration-failed cause=\"{}\"", file, failed.failure());
+    }
+    if (isFinal) {
+      unreported = Optional.of(failed);
+    }
+    if (hasStalled) {
+      dropGoal();
+    }
+  }
+
+  private void dropGoal() {
+    run(
+        services.persist(new FileStateChange.MigrationSet(OptionalInt.empty())),
+        _ -> new StepEnded(),
         _ -> {});
   }
 

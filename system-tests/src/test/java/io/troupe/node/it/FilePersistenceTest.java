@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -110,10 +111,7 @@ final class FilePersistenceTest {
               "volume home",
               List.of("mkvol", "home", "--replicas", "1", "--width", "2", "--node", address))
           .close();
-      try (TroupeClient client =
-          TroupeClient.connect(
-              address,
-              ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
+      try (TroupeClient client = Caller.connect(address)) {
         TroupeVolume volume = client.openVolume("home").toCompletableFuture().join();
         try (TroupeFile file = volume.create("/file").toCompletableFuture().join()) {
           file.write(ByteBuffer.wrap(Files.readAllBytes(dir.resolve("source"))), 0)
@@ -125,18 +123,11 @@ final class FilePersistenceTest {
             PersistenceIds.ofFile(
                 new FileId(volume.id(), volume.stat("/file").toCompletableFuture().join().inode()));
 
-        var caller =
-            volume.setReplicas(
-                "/file",
-                3,
-                firstProgress -> {
-                  mrc.kill();
-                  throw new IllegalStateException("the caller dies");
-                });
-        assertThat(caller)
-            .failsWithin(LIMIT)
-            .withThrowableThat()
-            .withMessageContaining("the caller dies");
+        try (TroupeProcess caller =
+            TroupeProcess.startProgram(Caller.class, Caller.STARTED, List.of(address))) {
+          mrc.kill();
+          caller.kill();
+        }
         assertThat(readBack(id).migration()).hasValue(3);
 
         running.add(NodeLaunchMode.TEST_JVM.startNode(data, "dir,mrc", port));
@@ -151,6 +142,34 @@ final class FilePersistenceTest {
       }
     } finally {
       TroupeProcess.closeAll(running);
+    }
+  }
+
+  /** Starts the migration, and waits at its first progress report to be killed. */
+  static final class Caller {
+    static final String STARTED = "the migration has started";
+
+    private Caller() {}
+
+    public static void main(String[] args) throws Exception {
+      try (TroupeClient client = connect(args[0])) {
+        TroupeVolume volume = client.openVolume("home").toCompletableFuture().join();
+        volume
+            .setReplicas(
+                "/file",
+                3,
+                _ -> {
+                  System.out.println(STARTED);
+                  new Semaphore(0).acquireUninterruptibly();
+                })
+            .toCompletableFuture()
+            .join();
+      }
+    }
+
+    static TroupeClient connect(String address) throws Exception {
+      return TroupeClient.connect(
+          address, ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()));
     }
   }
 

@@ -35,6 +35,7 @@ final class TroupeProcess implements AutoCloseable {
   private static final long STOP_SECONDS = 45;
   private static final long TRAINING_SECONDS = 300;
   private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(5);
+  private static final String MAIN = "io.troupe.node.Main";
   private static final String LOCAL_NODES = "-Dtroupe.tls.local-nodes=";
   static final String JAR = System.getProperty("troupe.test.jar", "");
 
@@ -89,6 +90,14 @@ final class TroupeProcess implements AutoCloseable {
     return run(readyMark, command(List.of(), classes, args));
   }
 
+  /** Runs a test's own program in a new JVM. */
+  static TroupeProcess startProgram(Class<?> main, String readyMark, List<String> args)
+      throws IOException {
+    List<String> command = command(List.of(), System.getProperty("java.class.path"), args);
+    command.set(command.indexOf(MAIN), main.getName());
+    return run(readyMark, command);
+  }
+
   /** Starts a process with additional environment variables, given as {@code NAME=value}. */
   static TroupeProcess startWith(List<String> environment, String readyMark, List<String> args)
       throws IOException {
@@ -127,7 +136,7 @@ final class TroupeProcess implements AutoCloseable {
     command.addAll(List.of(System.getProperty("troupe.test.jvm").strip().split("\\s+")));
     command.addAll(List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(options);
-    command.addAll(List.of("-cp", classPath, "io.troupe.node.Main"));
+    command.addAll(List.of("-cp", classPath, MAIN));
     command.addAll(withTestDefaults(args));
     return command;
   }
