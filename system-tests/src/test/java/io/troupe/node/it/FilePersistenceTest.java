@@ -64,14 +64,8 @@ final class FilePersistenceTest {
 
   @Test
   void aTruncateEndsOnlyIfTheEntityPersistsItAndResumesAfterAKill() throws Exception {
-    Class<?> plugin = FilePersistDroppingPlugin.class;
-    Path classes = Path.of(plugin.getProtectionDomain().getCodeSource().getLocation().toURI());
     String id;
-    try (TroupeProcess node =
-        TroupeProcess.start(
-            Optional.of(classes),
-            MOUNTED,
-            up("-Dlsm-journal.durable-state.class=" + plugin.getName()))) {
+    try (TroupeProcess node = startWith(FilePersistDroppingPlugin.class, MOUNTED, up())) {
       ShellRunner.run(
           dir, "dd if=source of=mnt/file bs=1M conv=notrunc,fsync && truncate -s 1000 mnt/file");
       TestConditionPoller.holds(
@@ -101,7 +95,18 @@ final class FilePersistenceTest {
     String address = "127.0.0.1:" + port;
     List<TroupeProcess> running = new ArrayList<>();
     try {
-      TroupeProcess mrc = NodeLaunchMode.OWN_PROCESS.startNode(data, "dir,mrc", port);
+      TroupeProcess mrc =
+          startWith(
+              MigrationStallingPlugin.class,
+              "is running",
+              List.of(
+                  "node",
+                  "--roles",
+                  "dir,mrc",
+                  "--data",
+                  data.toString(),
+                  "--port",
+                  Integer.toString(port)));
       running.add(mrc);
       for (int i = 0; i < 3; i++) {
         running.add(
@@ -125,6 +130,10 @@ final class FilePersistenceTest {
 
         try (TroupeProcess caller =
             TroupeProcess.startProgram(Caller.class, Caller.STARTED, List.of(address))) {
+          TestConditionPoller.holds(
+              "the migration stalls",
+              LIMIT,
+              () -> mrc.output().contains(MigrationStallingPlugin.STALLED + id));
           mrc.kill();
           caller.kill();
         }
@@ -147,21 +156,16 @@ final class FilePersistenceTest {
 
   /** Starts the migration, and waits at its first progress report to be killed. */
   static final class Caller {
-    static final String STARTED = "the migration has started";
+    static final String STARTED = "the caller has connected";
 
     private Caller() {}
 
     public static void main(String[] args) throws Exception {
       try (TroupeClient client = connect(args[0])) {
         TroupeVolume volume = client.openVolume("home").toCompletableFuture().join();
+        System.out.println(STARTED);
         volume
-            .setReplicas(
-                "/file",
-                3,
-                _ -> {
-                  System.out.println(STARTED);
-                  new Semaphore(0).acquireUninterruptibly();
-                })
+            .setReplicas("/file", 3, _ -> new Semaphore(0).acquireUninterruptibly())
             .toCompletableFuture()
             .join();
       }
@@ -173,11 +177,18 @@ final class FilePersistenceTest {
     }
   }
 
-  private List<String> up(String... more) {
+  private static TroupeProcess startWith(Class<?> plugin, String readyMark, List<String> args)
+      throws Exception {
+    Path classes = Path.of(plugin.getProtectionDomain().getCodeSource().getLocation().toURI());
+    List<String> all = new ArrayList<>(args);
+    all.add("-Dlsm-journal.durable-state.class=" + plugin.getName());
+    return TroupeProcess.start(Optional.of(classes), readyMark, all);
+  }
+
+  private List<String> up() {
     List<String> args =
         new ArrayList<>(List.of("up", "--port", "0", TroupeProcess.localNodes(dir)));
     args.addAll(List.of("--mount", mount.toString(), "--data", data.toString()));
-    args.addAll(List.of(more));
     return args;
   }
 

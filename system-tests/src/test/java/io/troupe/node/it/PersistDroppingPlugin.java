@@ -43,10 +43,17 @@ public abstract class PersistDroppingPlugin
 
   @Override
   public Future<Done> upsertObject(String id, long revision, Object value, String tag) {
-    if (id.startsWith(entityType + "|")) {
-      System.out.println(DROPPED + id);
-      return Future.successful(Done.getInstance());
-    }
+    return id.startsWith(entityType + "|")
+        ? intercept(id, revision, value, tag)
+        : store(id, revision, value, tag);
+  }
+
+  Future<Done> intercept(String id, long revision, Object value, String tag) {
+    System.out.println(DROPPED + id);
+    return Future.successful(Done.getInstance());
+  }
+
+  final Future<Done> store(String id, long revision, Object value, String tag) {
     return real.scaladslDurableStateStore().upsertObject(id, revision, value, tag);
   }
 
