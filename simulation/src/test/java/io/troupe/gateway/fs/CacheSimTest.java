@@ -58,7 +58,7 @@ final class CacheSimTest {
     "FETCH_NAMED_VERSION, 1",
     "VERIFY_CACHED_BLOCKS, 1",
     "RELIST_AFTER_RECALL, 235",
-    "READ_OWN_WRITES_FROM_MASTER, 452"
+    "READ_OWN_WRITES_FROM_MASTER, 926"
   })
   void detectsADisabledRule(CacheSafetyRule rule, int firstSeed) throws IOException {
     ClusterSimSafetyRules.assertDetected(rule.name(), firstSeed, CacheSimTest::run);

@@ -46,7 +46,7 @@ final class ClosedFileSimTest {
   @ParameterizedTest
   @CsvSource({
     "DATA_BEFORE_NAME, 2",
-    "CLOSE_WAITS_IF_PUBLISHED, 72",
+    "CLOSE_WAITS_IF_PUBLISHED, 650",
     "KEEP_CLOSED_FILES, 27",
     "REPLAY_AFTER_EVICTION, 5",
     "CHECK_FOR_CONFLICTS, 31",
