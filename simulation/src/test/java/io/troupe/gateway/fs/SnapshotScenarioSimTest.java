@@ -4,13 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.snapshot.QuiesceStep;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
+import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.mrc.volume.SimMrc;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SimEventLoop;
 import java.io.IOException;
@@ -46,6 +51,11 @@ final class SnapshotScenarioSimTest {
   @Test
   void aSnapshotLacksTruncatedDataThatIsNotPurgedYet() throws IOException {
     requireRule(SnapshotSafetyRule.PURGE_BEFORE_LATER_SNAPSHOTS, Scenario::readBeforeThePurge);
+  }
+
+  @Test
+  void aTruncateDuringTheSwitchOfAMigrationPreservesItsBlocks() throws IOException {
+    new Scenario(ClusterSimSafetyRules.ALL).truncateBeforeTheTargetTakesOver();
   }
 
   private static void requireRule(SnapshotSafetyRule rule, Consumer<Scenario> steps)
@@ -138,6 +148,43 @@ final class SnapshotScenarioSimTest {
       assertThat(readSnapshot(0, size)).as("the hole in the snapshot").containsOnly(0);
     }
 
+    /** The source has given up the file, but the target misses the request to take it over. */
+    void truncateBeforeTheTargetTakesOver() {
+      int size = 3 * ClusterSim.OBJECT_BYTES;
+      OpenedFile file = create(javaClient);
+      long inode = file.attributes().inode();
+      store(javaClient, file.handle(), 0, size, 1);
+      call(javaClient, fs -> fs.release(file.handle()));
+      await(startSnapshot());
+      cluster.osds.forEach(osd -> osd.dropCommands(ReplicaCommand.Keep.class::isInstance));
+      startMigration(inode);
+      events.runUntil(
+          () -> cluster.osds.stream().anyMatch(osd -> osd.droppedCommands() > 0), LIMIT);
+
+      var truncate = start(javaClient, fs -> fs.truncate(inode, 0));
+      events.runFor(Duration.ofSeconds(1));
+      cluster.osds.forEach(osd -> osd.dropCommands(_ -> false));
+      await(truncate);
+      call(javaClient, fs -> fs.truncate(inode, size));
+
+      assertThat(read(inode, 0, size))
+          .as("the hole in the live file")
+          .hasSize(size)
+          .containsOnly(0);
+      assertThat(readSnapshot(0, size))
+          .as("the data in the snapshot")
+          .hasSize(size)
+          .containsOnly(1);
+    }
+
+    private void startMigration(long inode) {
+      cluster.mrc.askFile(
+          new FileId(SimMrc.PARTITION.volume(), inode),
+          new FileCommand.MoveFrom(
+              cluster.stores().get(Math.floorMod(inode, ClusterSimScenario.OSDS)),
+              SimActorRefs.to(Result::orThrow)));
+    }
+
     private <T> CompletableFuture<Result<T>> start(
         SimMount client, Function<VolumeFileSystem, CompletionStage<Result<T>>> call) {
       CompletableFuture<Result<T>> reply = new CompletableFuture<>();
@@ -180,6 +227,10 @@ final class SnapshotScenarioSimTest {
                   lookup(cluster.directory, SnapshotInodeNumbers.DIRECTORY_NAME),
                   Name.of(SNAPSHOT)),
               FILE);
+      return read(inode, offset, length);
+    }
+
+    private byte[] read(long inode, long offset, int length) {
       long handle = call(admin, fs -> fs.open(inode, false)).handle();
       byte[] content = new byte[length];
       int read = call(admin, fs -> fs.read(handle, offset, MemorySegment.ofArray(content)));

@@ -42,14 +42,6 @@ final class SnapshotSimTest {
     }
   }
 
-  /**
-   * In this seed, a truncate reaches the source of a migration before the target has taken over.
-   */
-  @Test
-  void aTruncateDuringTheSwitchOfAMigrationPreservesItsBlocks() throws IOException {
-    assertThat(run(481, ClusterSimSafetyRules.ALL).get(SnapshotSim.Event.MIGRATION)).isPositive();
-  }
-
   @Test
   void removalFreesTheExclusiveBytes() {
     AtomicLong freed = new AtomicLong();

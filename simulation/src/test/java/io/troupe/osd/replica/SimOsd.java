@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +79,8 @@ public final class SimOsd {
   private boolean isWorkScheduled;
   private boolean isHung;
   private boolean stopsAfterTruncates;
+  private Predicate<ReplicaCommand> isDropped = _ -> false;
+  private int droppedCommands;
 
   /**
    * Creates an OSD.
@@ -429,6 +432,10 @@ public final class SimOsd {
   }
 
   public void tell(FileId file, ReplicaCommand command) {
+    if (isDropped.test(command)) {
+      droppedCommands++;
+      return;
+    }
     switch (command) {
       case ReplicaCommand.Snapshots c ->
           serveStore(file, root -> root.versions().ofStore().execute(c.request()));
@@ -564,6 +571,15 @@ public final class SimOsd {
   /** Stops an entity after each truncate, so that the purge is left to its successor. */
   public void stopAfterTruncates() {
     stopsAfterTruncates = true;
+  }
+
+  /** Drops the matching commands without a reply, until the next call. */
+  public void dropCommands(Predicate<ReplicaCommand> matches) {
+    isDropped = matches;
+  }
+
+  public int droppedCommands() {
+    return droppedCommands;
   }
 
   public void setHung(boolean hung) {
