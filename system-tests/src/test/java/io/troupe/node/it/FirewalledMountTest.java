@@ -145,7 +145,7 @@ final class FirewalledMountTest {
   /** The user may not be able to read the checkout. */
   private void install() throws IOException {
     Files.writeString(dir.resolve("firewall.nft"), FIREWALL);
-    Files.writeString(dir.resolve("root.sh"), AS_ROOT);
+    Files.writeString(dir.resolve("root.sh"), PrivateMountNamespace.DETACH_OTHER_TESTS + AS_ROOT);
     Files.writeString(dir.resolve("user.sh"), AS_USER);
     ShellRunner.run(
         dir,

@@ -80,7 +80,7 @@ final class OrdinaryUserTest {
 
   /** The user may not be able to read the checkout. */
   private void install() throws IOException {
-    Files.writeString(dir.resolve("root.sh"), AS_ROOT);
+    Files.writeString(dir.resolve("root.sh"), PrivateMountNamespace.DETACH_OTHER_TESTS + AS_ROOT);
     Files.writeString(dir.resolve("user.sh"), AS_USER);
     ShellRunner.run(
         dir,

@@ -18,7 +18,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @RequiresMount
 final class UnusableFuseDeviceTest {
   private static final String WITHOUT_DEVICE =
-      "unshare -m sh -c 'mount -o bind,nodev /dev/fuse /dev/fuse && exec \"$@\"' sh ";
+      "unshare -m sh -c '"
+          + PrivateMountNamespace.DETACH_OTHER_TESTS
+          + "mount -o bind,nodev /dev/fuse /dev/fuse && exec \"$@\"' sh ";
 
   @TempDir Path dir;
 
