@@ -54,6 +54,9 @@ public final class ExclusiveDelegationTable {
     /** A bitmap of inodes, laid out as in {@link ExclusiveDelegationRecords}. */
     final Map<Long, Long> chunks = new HashMap<>();
 
+    /** The claims at its eviction, under which it may still have buffered changes. */
+    final Map<Long, Long> revoked = new HashMap<>();
+
     final List<Runnable> waiting = new ArrayList<>();
     State state = State.ACTIVE;
     boolean isOverdue;
@@ -82,6 +85,7 @@ public final class ExclusiveDelegationTable {
   private final Map<Long, List<Claimant>> absentByChunk = new HashMap<>();
   private final SequencedMap<ExclusiveDelegationRecords.Key, Long> unsaved = new LinkedHashMap<>();
   private boolean isRecorded;
+  private int revokedChunks;
 
   /**
    * Creates an empty table.
@@ -114,6 +118,15 @@ public final class ExclusiveDelegationTable {
   public boolean isEvicted(long holder) {
     Claimant c = claimants.get(holder);
     return c != null && c.state == State.EVICTED;
+  }
+
+  /** Whether another, evicted holder may have changes to the inode that it has not flushed. */
+  public boolean isRevokedFromOther(long holder, long inode) {
+    return claimants.values().stream()
+        .anyMatch(
+            c ->
+                c.id != holder
+                    && (c.revoked.getOrDefault(inode >>> CHUNK_SHIFT, 0L) & bit(inode)) != 0);
   }
 
   /** Returns the holders that still have claims. */
@@ -222,17 +235,27 @@ public final class ExclusiveDelegationTable {
   void release(long holder) {
     Claimant c = claimants.remove(holder);
     if (c != null) {
+      c.chunks.keySet().forEach(chunk -> record(c, chunk, 0));
+      c.revoked.keySet().forEach(chunk -> record(c, chunk, 0));
+      revokedChunks -= c.revoked.size();
       clear(c);
       record(c, ExclusiveDelegationRecords.STATE, 0);
       resume(c);
     }
   }
 
+  /** The records of the claims stay, so that the next Volume knows what was revoked. */
+  private void revoke(Claimant c) {
+    c.state = State.EVICTED;
+    c.revoked.putAll(c.chunks);
+    revokedChunks += c.chunks.size();
+    clear(c);
+  }
+
   private void clear(Claimant c) {
     for (Long chunk : c.chunks.keySet()) {
       absentByChunk.computeIfPresent(
           chunk, (k, all) -> all.remove(c) && all.isEmpty() ? null : all);
-      record(c, chunk, 0);
     }
     c.chunks.clear();
   }
@@ -316,8 +339,7 @@ public final class ExclusiveDelegationTable {
   public void evict(long holder) {
     Claimant c = claimants.computeIfAbsent(holder, Claimant::new);
     if (c.state != State.EVICTED) {
-      c.state = State.EVICTED;
-      clear(c);
+      revoke(c);
       recordState(c);
     }
   }
@@ -342,7 +364,8 @@ public final class ExclusiveDelegationTable {
   }
 
   private boolean isFull() {
-    return claimants.size() > MAX_HOLDERS || absentByChunk.size() > MAX_ABSENT_CHUNKS;
+    return claimants.size() > MAX_HOLDERS
+        || absentByChunk.size() + revokedChunks > MAX_ABSENT_CHUNKS;
   }
 
   // ---- records
@@ -357,8 +380,7 @@ public final class ExclusiveDelegationTable {
       long state =
           Objects.requireNonNullElse(c.chunks.remove(ExclusiveDelegationRecords.STATE), 0L);
       if (state == ExclusiveDelegationRecords.EVICTED) {
-        c.state = State.EVICTED;
-        clear(c);
+        revoke(c);
       } else {
         c.isOverdue = state == ExclusiveDelegationRecords.OVERDUE;
         becomeAbsent(c, millis.getAsLong());
@@ -372,6 +394,7 @@ public final class ExclusiveDelegationTable {
       isRecorded = true;
       for (Claimant c : claimants.values()) {
         c.chunks.forEach((chunk, bits) -> record(c, chunk, bits));
+        c.revoked.forEach((chunk, bits) -> record(c, chunk, bits));
         recordState(c);
       }
     }

@@ -8,6 +8,9 @@ public interface WriteBackClientContext {
   /** Whether other clients are known to have been kept away from the inode. */
   boolean hasClaim(long inode);
 
+  /** Whether another client, which was evicted, may have buffered changes to the inode. */
+  boolean mayHaveUnflushedChanges(long inode);
+
   /**
    * Returns this partition's {@code lost+found} in a directory of another partition. EBUSY while it
    * is being looked up or created, and ENOENT if that directory was removed.

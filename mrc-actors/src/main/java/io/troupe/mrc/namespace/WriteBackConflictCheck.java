@@ -37,6 +37,8 @@ record WriteBackConflictCheck(
       Optional.of("the directory entry has changed since the client buffered its change");
   private static final Optional<String> INODE_CHANGED =
       Optional.of("another client has changed the inode since this change was buffered");
+  private static final Optional<String> MAY_BE_CHANGED =
+      Optional.of("the file is kept, because an unresponsive client may have written it");
 
   /**
    * Returns why the change must not be applied. The operations themselves detect a taken name, a
@@ -88,7 +90,11 @@ record WriteBackConflictCheck(
     if (!hasEntry(directory, name, inode)) {
       return ENTRY_CHANGED;
     }
-    return isChangedAfter(inode, change) ? INODE_CHANGED : NONE;
+    if (isChangedAfter(inode, change)) {
+      return INODE_CHANGED;
+    }
+    // The ctime does not show the writes of a client that has not flushed its size reports.
+    return !owner.hasClaim(inode) && owner.mayHaveUnflushedChanges(inode) ? MAY_BE_CHANGED : NONE;
   }
 
   /** Whether the change removes a name that another client has removed too. */
@@ -100,7 +106,7 @@ record WriteBackConflictCheck(
 
   /** Whether a rename's source is still what the holder saw, under the same name. */
   boolean hasUnchangedSource(BufferedMetadataChange.Rename c) {
-    return ofRemoval(c.parent(), c.name(), c.inode(), c).isEmpty();
+    return hasEntry(c.parent(), c.name(), c.inode()) && !isChangedAfter(c.inode(), c);
   }
 
   private boolean hasEntry(long directory, Name name, long inode) {

@@ -186,6 +186,11 @@ final class MetadataWriteBackHandler {
     }
 
     @Override
+    public boolean mayHaveUnflushedChanges(long inode) {
+      return delegations.claims().isRevokedFromOther(holder, inode);
+    }
+
+    @Override
     public Result<Long> lostAndFoundBelow(long directory) {
       return remoteLostAndFound.below(directory);
     }

@@ -24,4 +24,9 @@ final class StubBacklogOwner implements WriteBackClientContext {
 
   @Override
   public void applied(BufferedMetadataChange change) {}
+
+  @Override
+  public boolean mayHaveUnflushedChanges(long inode) {
+    return false;
+  }
 }

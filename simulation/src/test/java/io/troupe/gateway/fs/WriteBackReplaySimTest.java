@@ -84,6 +84,47 @@ final class WriteBackReplaySimTest {
     copy.assertComplete();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLateUnlinkSparesAFileThatAnotherEvictedMountHasWritten(boolean restartsMrc)
+      throws IOException {
+    Copy copy = new Copy(1, ClusterSimSafetyRules.ALL);
+    ScriptedClusterSim sim = copy.sim;
+    SimMount writer = new SimMount(sim.cluster.mounts.size(), SimMount.Kind.DEFERRING, sim.cluster);
+    writer.link.makeReliable();
+    String name = "f" + (FILES - 2);
+    sim.call(sim.first, fs -> fs.unlink(copy.directory, Name.of(name))).orThrow();
+    sim.first.pauseUntil(sim.in(60));
+    copy.list(writer, copy.directory);
+    sim.pass(1);
+    copy.list(writer, copy.directory);
+    for (int i = 0; i < FILES - 2; i++) {
+      String other = "f" + i;
+      sim.call(writer, fs -> fs.unlink(copy.directory, Name.of(other))).orThrow();
+      copy.expected.remove(other);
+    }
+    long inode = sim.call(writer, fs -> fs.lookup(copy.directory, Name.of(name))).orThrow().inode();
+    long handle = sim.call(writer, fs -> fs.open(inode, false)).orThrow().handle();
+    sim.call(writer, fs -> fs.write(handle, 1, MemorySegment.ofArray(new byte[] {9}), false))
+        .orThrow();
+    sim.call(writer, fs -> fs.flush(handle)).orThrow();
+    sim.call(writer, fs -> fs.release(handle)).orThrow();
+    assertThat(writer.hasBacklog()).isTrue();
+    writer.pauseUntil(sim.in(120));
+
+    if (restartsMrc) {
+      copy.list(sim.second, copy.directory); // evicts the writer
+      copy.write(sim.second, "synced", 1);
+      sim.call(sim.second, VolumeFileSystem::sync).orThrow();
+      sim.restartMrc();
+    }
+    sim.pass(130);
+
+    copy.assertComplete();
+    assertThat(sim.call(sim.first, fs -> fs.getAttributes(inode)).orThrow().sizeBytes())
+        .isEqualTo(2);
+  }
+
   /** The first mount has just closed some one-byte files, and buffered the last of them. */
   private static final class Copy {
     final ScriptedClusterSim sim;
