@@ -86,6 +86,9 @@ final class ClosedFileHistory {
   /** An unlink of the target, or a rename onto it. */
   private record Removal(Optional<Path> source, Path target, Interval interval) {}
 
+  /** The inode that a program found under a name just before it removed that name. */
+  private record Victim(long inode, Interval removal) {}
+
   /** An inode's creation. */
   private record Origin(int mount, Path path, long moment) {}
 
@@ -94,6 +97,7 @@ final class ClosedFileHistory {
   private final List<Write> writes = new ArrayList<>();
   private final List<Truncate> truncates = new ArrayList<>();
   private final List<Removal> removals = new ArrayList<>();
+  private final List<Victim> victims = new ArrayList<>();
   private final Map<Long, Origin> origins = new HashMap<>();
   private final Map<Integer, Long> lastCrashes = new HashMap<>();
 
@@ -163,6 +167,15 @@ final class ClosedFileHistory {
   private Interval remove(Optional<Path> source, Path target) {
     removals.add(new Removal(source, target, new Interval(clock.getAsLong())));
     return removals.getLast().interval();
+  }
+
+  /**
+   * Records which inode a removal aims at. The calls alone do not always show that, because the
+   * rename of an evicted mount takes effect long after it has returned.
+   */
+  Interval aimedAt(long inode, Interval removal) {
+    victims.add(new Victim(inode, removal));
+    return removal;
   }
 
   /** A call has returned, with or without an error. */
@@ -305,11 +318,14 @@ final class ClosedFileHistory {
   }
 
   private boolean mayBeRemoved(Session session) {
-    return removals.stream()
-        .anyMatch(
-            r ->
-                r.interval().ended > session.interval.began
-                    && namesOf(session, r).getOrDefault(r.target(), NEVER) < r.interval().ended);
+    return victims.stream()
+            .anyMatch(v -> v.inode() == session.inode && v.removal().ended > session.interval.began)
+        || removals.stream()
+            .anyMatch(
+                r ->
+                    r.interval().ended > session.interval.began
+                        && namesOf(session, r).getOrDefault(r.target(), NEVER)
+                            < r.interval().ended);
   }
 
   /**

@@ -425,7 +425,7 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
           found ->
               remove(
                   "unlink " + path,
-                  history.unlink(path),
+                  history.aimedAt(found.inode(), history.unlink(path)),
                   fs -> fs.unlink(path.directory(), path.name())));
     }
 
@@ -435,7 +435,8 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
           replaced ->
               remove(
                   "rename " + from + " to " + to,
-                  history.rename(from, to),
+                  history.aimedAt(
+                      replaced.map(Attributes::inode).orElse(0L), history.rename(from, to)),
                   fs ->
                       fs.rename(
                           from.directory(),
