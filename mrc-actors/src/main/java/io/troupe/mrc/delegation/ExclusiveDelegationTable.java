@@ -1,5 +1,6 @@
 package io.troupe.mrc.delegation;
 
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.mrc.namespace.ExclusiveDelegationRecords;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -247,6 +248,7 @@ public final class ExclusiveDelegationTable {
   /** The records of the claims stay, so that the next Volume knows what was revoked. */
   private void revoke(Claimant c) {
     c.state = State.EVICTED;
+    c.silentSince = millis.getAsLong();
     c.revoked.putAll(c.chunks);
     revokedChunks += c.chunks.size();
     clear(c);
@@ -357,7 +359,9 @@ public final class ExclusiveDelegationTable {
       if (c.state == State.EVICTED) {
         resume(c);
       }
-      if ((c.state == State.EVICTED || c.isOverdue) && isFull()) {
+      boolean hasExpiredBacklog =
+          c.state == State.EVICTED && now - c.silentSince > BufferedMetadataChange.KEPT.toMillis();
+      if (hasExpiredBacklog || ((c.state == State.EVICTED || c.isOverdue) && isFull())) {
         release(c.id);
       }
     }

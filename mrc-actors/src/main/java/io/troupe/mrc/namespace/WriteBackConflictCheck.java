@@ -57,7 +57,7 @@ record WriteBackConflictCheck(
               : ofRemoval(c.newParent(), c.newName(), c.replaced(), c);
       case BufferedMetadataChange.SetAttributes c ->
           mayReach.test(c.inode())
-                  && ifChangedAfter(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
+                  && ifPossiblyChanged(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
               ? INODE_CHANGED
               : NONE;
       case BufferedMetadataChange.Make _,
@@ -93,8 +93,18 @@ record WriteBackConflictCheck(
     if (isChangedAfter(inode, change)) {
       return INODE_CHANGED;
     }
-    // The ctime does not show the writes of a client that has not flushed its size reports.
-    return !owner.hasClaim(inode) && owner.mayHaveUnflushedChanges(inode) ? MAY_BE_CHANGED : NONE;
+    return mayBeChanged(inode) ? MAY_BE_CHANGED : NONE;
+  }
+
+  /** The ctime does not show the writes of a client that has not flushed its size reports. */
+  private boolean mayBeChanged(long inode) {
+    return !owner.hasClaim(inode) && owner.mayHaveUnflushedChanges(inode);
+  }
+
+  private Optional<Attributes> ifPossiblyChanged(long inode, BufferedMetadataChange change) {
+    return mayBeChanged(inode)
+        ? tables.inode(inode).map(InodeRecord::attributes)
+        : ifChangedAfter(inode, change);
   }
 
   /** Whether the change removes a name that another client has removed too. */

@@ -2,6 +2,7 @@ package io.troupe.mrc.delegation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.volume.BufferedMetadataChange;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -65,5 +66,20 @@ final class ExclusiveDelegationTableTest {
     exclusiveDelegationTable.releaseUpTo(HOLDER, 1);
 
     assertThat(exclusiveDelegationTable.isEvicted(HOLDER)).isTrue();
+  }
+
+  @Test
+  void aRevokedClaimIsRememberedForAsLongAsABacklogIsKept() {
+    exclusiveDelegationTable.add(HOLDER, 1, INODES);
+    exclusiveDelegationTable.evict(HOLDER);
+
+    millis += BufferedMetadataChange.KEPT.toMillis();
+    exclusiveDelegationTable.tick();
+    assertThat(exclusiveDelegationTable.isRevokedFromOther(HOLDER + 1, INODE)).isTrue();
+    assertThat(exclusiveDelegationTable.isRevokedFromOther(HOLDER, INODE)).isFalse();
+
+    millis++;
+    exclusiveDelegationTable.tick();
+    assertThat(exclusiveDelegationTable.isRevokedFromOther(HOLDER + 1, INODE)).isFalse();
   }
 }

@@ -3,9 +3,14 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.BufferedMetadataChange;
+import java.util.HashSet;
+import java.util.Set;
 
 /** A holder that has claimed everything or nothing. */
 final class StubBacklogOwner implements WriteBackClientContext {
+  /** The inodes that another, evicted holder had claimed. */
+  final Set<Long> revoked = new HashSet<>();
+
   private final boolean hasClaims;
 
   StubBacklogOwner(boolean hasClaims) {
@@ -27,6 +32,6 @@ final class StubBacklogOwner implements WriteBackClientContext {
 
   @Override
   public boolean mayHaveUnflushedChanges(long inode) {
-    return false;
+    return revoked.contains(inode);
   }
 }

@@ -55,7 +55,7 @@ final class WriteBackBatchReplayTest {
   private final InMemoryMetadataRecords records = new InMemoryMetadataRecords();
   private final NamespaceReader namespace = new NamespaceReader(PARTITION, records);
   private final ActorTestKit kit = ActorTestKit.create();
-  private final WriteBackClientContext owner = new StubBacklogOwner(false);
+  private final StubBacklogOwner owner = new StubBacklogOwner(false);
   private final ExplicitMtimeTracker explicitMtimes = new ExplicitMtimeTracker();
   private long reserved;
 
@@ -379,6 +379,17 @@ final class WriteBackBatchReplayTest {
     Attributes after = namespace.attributes(file).orThrow();
     assertThat(after.mode() & FileType.PERMISSION_MASK).isEqualTo(0600);
     assertThat(after.mtime()).isEqualTo(new FileTime(120, 0));
+  }
+
+  @Test
+  void aFileThatAnotherEvictedMountMayHaveWrittenIsNeitherMadeSetuidNorRemoved() {
+    long file = create(100, A);
+    owner.revoked.add(file);
+
+    assertThat(replay(chmod(file, 04755), chmod(file, 0600), unlink(A, file)))
+        .containsExactly(1L, 3L);
+
+    assertThat(names()).isEqualTo(Map.of("a", file));
   }
 
   @Test
