@@ -60,6 +60,7 @@ final class JvmCommandLine {
               "-XX:+UnlockDiagnosticVMOptions",
               "-XX:ArchiveRelocationMode=0",
               "-XX:Tier0ProfileDelayFactor=1",
+              "-XX:Tier2ProfileDelayFactor=1",
               "-XX:Tier0InvokeNotifyFreqLog=4",
               "-XX:Tier2InvokeNotifyFreqLog=8",
               "-jar",
