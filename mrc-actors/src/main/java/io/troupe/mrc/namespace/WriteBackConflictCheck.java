@@ -38,7 +38,7 @@ record WriteBackConflictCheck(
   private static final Optional<String> INODE_CHANGED =
       Optional.of("another client has changed the inode since this change was buffered");
   private static final Optional<String> MAY_BE_CHANGED =
-      Optional.of("the file is kept, because an unresponsive client may have written it");
+      Optional.of("the file is kept as it is, because an unresponsive client may have written it");
 
   /**
    * Returns why the change must not be applied. The operations themselves detect a taken name, a
@@ -58,7 +58,7 @@ record WriteBackConflictCheck(
       case BufferedMetadataChange.SetAttributes c ->
           mayReach.test(c.inode())
                   && ifPossiblyChanged(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
-              ? INODE_CHANGED
+              ? (isChangedAfter(c.inode(), c) ? INODE_CHANGED : MAY_BE_CHANGED)
               : NONE;
       case BufferedMetadataChange.Make _,
           BufferedMetadataChange.Link _,
@@ -93,16 +93,25 @@ record WriteBackConflictCheck(
     if (isChangedAfter(inode, change)) {
       return INODE_CHANGED;
     }
-    return mayBeChanged(inode) ? MAY_BE_CHANGED : NONE;
+    return mayBeChanged(inode, change) ? MAY_BE_CHANGED : NONE;
   }
 
-  /** The ctime does not show the writes of a client that has not flushed its size reports. */
-  private boolean mayBeChanged(long inode) {
-    return !owner.hasClaim(inode) && owner.mayHaveUnflushedChanges(inode);
+  /**
+   * The ctime does not show the writes of a client that has not flushed its size reports. The MRC
+   * may have forgotten such a client if the change is older than {@link
+   * BufferedMetadataChange#KEPT}.
+   */
+  private boolean mayBeChanged(long inode, BufferedMetadataChange change) {
+    return !owner.hasClaim(inode)
+        && (owner.mayHaveUnflushedChanges(inode)
+            || change
+                .at()
+                .toInstant()
+                .isBefore(now.toInstant().minus(BufferedMetadataChange.KEPT)));
   }
 
   private Optional<Attributes> ifPossiblyChanged(long inode, BufferedMetadataChange change) {
-    return mayBeChanged(inode)
+    return mayBeChanged(inode, change)
         ? tables.inode(inode).map(InodeRecord::attributes)
         : ifChangedAfter(inode, change);
   }

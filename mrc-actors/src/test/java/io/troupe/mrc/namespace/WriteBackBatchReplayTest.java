@@ -58,6 +58,7 @@ final class WriteBackBatchReplayTest {
   private final StubBacklogOwner owner = new StubBacklogOwner(false);
   private final ExplicitMtimeTracker explicitMtimes = new ExplicitMtimeTracker();
   private long reserved;
+  private long replaySecond = 130;
 
   @BeforeEach
   void begin() {
@@ -113,7 +114,7 @@ final class WriteBackBatchReplayTest {
             kit.system().ignoreRef(),
             kit.system().ignoreRef(),
             Optional.empty());
-    return at(130, n -> n.replayBacklog(command, owner, Optional.empty()));
+    return at(replaySecond, n -> n.replayBacklog(command, owner, Optional.empty()));
   }
 
   /** Resends the rest after each conflict, as a mount does, and returns the conflicts' numbers. */
@@ -388,6 +389,16 @@ final class WriteBackBatchReplayTest {
 
     assertThat(replay(chmod(file, 04755), chmod(file, 0600), unlink(A, file)))
         .containsExactly(1L, 3L);
+
+    assertThat(names()).isEqualTo(Map.of("a", file));
+  }
+
+  @Test
+  void anUnlinkThatOutlivesTheRecordsOfEvictedMountsIsSkipped() {
+    long file = create(100, A);
+    replaySecond += BufferedMetadataChange.KEPT.toSeconds();
+
+    assertThat(replay(unlink(A, file))).containsExactly(1L);
 
     assertThat(names()).isEqualTo(Map.of("a", file));
   }

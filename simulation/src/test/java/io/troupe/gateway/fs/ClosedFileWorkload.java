@@ -444,7 +444,10 @@ final class ClosedFileWorkload implements ClusterFaultInjector.Workload {
                           to.directory(),
                           to.name(),
                           RenameMode.REPLACE));
-      lookupExisting(from, found -> lookup(to, rename));
+      lookupExisting(
+          from,
+          found ->
+              lookup(to, target -> rename.accept(target.filter(t -> t.inode() != found.inode()))));
     }
 
     private void remove(
