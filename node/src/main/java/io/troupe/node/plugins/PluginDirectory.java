@@ -34,11 +34,19 @@ public record PluginDirectory(Path root, List<Path> sources, List<Path> jars) {
    * Finds the sources and jars in a directory and its subdirectories, except hidden ones.
    *
    * @param trustedUid the user who may own the files, besides root
-   * @throws PluginException if another user could change them, and so run code in this process
+   * @throws PluginException if another user could change them, and so run code in this process, or
+   *     if a link to one of them is dangling
    */
   public static PluginDirectory scan(Path root, int trustedUid) throws IOException {
     requireDirectory(root);
     List<Path> visible = visibleEntries(root);
+    for (Path link : danglingLinks(visible)) {
+      if (link.toString().endsWith(".java") || link.toString().endsWith(".jar")) {
+        throw new PluginException(
+            link + " links to a missing file; restore the file, or remove the link");
+      }
+      logDangling(link); // its target may have been a directory of plug-ins
+    }
     PluginDirectory found =
         new PluginDirectory(root, withSuffix(visible, ".java"), withSuffix(visible, ".jar"));
     List<String> problems =
@@ -61,10 +69,10 @@ public record PluginDirectory(Path root, List<Path> sources, List<Path> jars) {
   public static PluginDirectory scanJars(Path root) throws IOException {
     requireDirectory(root);
     try (Stream<Path> all = Files.list(root)) {
+      List<Path> entries = all.sorted().toList();
+      danglingLinks(entries).forEach(PluginDirectory::logDangling);
       List<Path> jars =
-          withSuffix(all.sorted().toList(), ".jar").stream()
-              .filter(PluginDirectory::isReadableJar)
-              .toList();
+          withSuffix(entries, ".jar").stream().filter(PluginDirectory::isReadableJar).toList();
       for (String problem :
           permissionProblems(
               Stream.concat(Stream.of(root), jars.stream()).toList(), processUid())) {
@@ -115,6 +123,16 @@ public record PluginDirectory(Path root, List<Path> sources, List<Path> jars) {
       throw new PluginException(
           directory + " links to a directory that contains it; remove the link");
     }
+  }
+
+  private static List<Path> danglingLinks(List<Path> paths) {
+    return paths.stream()
+        .filter(path -> Files.isSymbolicLink(path) && !Files.exists(path))
+        .toList();
+  }
+
+  private static void logDangling(Path link) {
+    LOG.warn("source={} event=plugin-ignored cause=\"the link's target is missing\"", link);
   }
 
   private static boolean isReadableJar(Path jar) {

@@ -192,6 +192,15 @@ final class PluginLoaderTest {
   }
 
   @Test
+  void aDanglingLinkToAPluginIsNamed() throws IOException {
+    Files.createSymbolicLink(dir.resolve("README"), dir.resolve("missing"));
+    Files.createSymbolicLink(dir.resolve("own.jar"), dir.resolve("missing"));
+
+    assertThat(problems())
+        .containsExactly("own.jar links to a missing file; restore the file, or remove the link");
+  }
+
+  @Test
   void aDamagedJarIsNamed() throws IOException {
     write("own.jar", "not a jar");
 
