@@ -20,6 +20,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final boolean mayOffload;
   private final IncomingStreams incoming;
   private final UnsafeBuffer packet = new UnsafeBuffer(0, 0);
   private final DataHeaderFlyweight data = new DataHeaderFlyweight();
@@ -31,10 +32,12 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
       DataPacketDispatcher dispatcher,
       AtomicCounter status,
       MediaDriver.Context context,
+      ObjectStreamSettings settings,
       MediaDriverLoop loop,
       IncomingStreams incoming) {
     super(channel, dispatcher, status, context);
     this.loop = loop;
+    this.mayOffload = settings.udpOffload();
     this.incoming = incoming;
   }
 
@@ -42,7 +45,7 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
   public void openChannel() {
     super.openChannel();
     // Without the option each read returns one datagram, which takes the same path.
-    boolean unused = UdpOffload.enableReceiveOffload(receiveDatagramChannel());
+    boolean unused = mayOffload && UdpOffload.enableReceiveOffload(receiveDatagramChannel());
     loop.socketOpened(receiveDatagramChannel());
   }
 

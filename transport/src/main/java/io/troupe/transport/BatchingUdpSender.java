@@ -15,17 +15,20 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class BatchingUdpSender extends SendChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final boolean mayOffload;
   private final DatagramBatchWriter writer;
 
   BatchingUdpSender(
       UdpChannel channel,
       AtomicCounter status,
       MediaDriver.Context context,
-      DatagramSize size,
+      ObjectStreamSettings settings,
       MediaDriverLoop loop) {
     super(channel, status, context);
     this.loop = loop;
-    this.writer = new DatagramBatchWriter(new ChannelSocket(), size.bytes(), System::nanoTime);
+    this.mayOffload = settings.udpOffload();
+    this.writer =
+        new DatagramBatchWriter(new ChannelSocket(), settings.mtuBytes(), System::nanoTime);
   }
 
   @Override
@@ -58,7 +61,7 @@ final class BatchingUdpSender extends SendChannelEndpoint {
   private final class ChannelSocket implements DatagramBatchWriter.Socket {
     @Override
     public boolean setSegmentSize(int bytes) {
-      return UdpOffload.setSegmentSize(sendDatagramChannel, bytes);
+      return mayOffload && UdpOffload.setSegmentSize(sendDatagramChannel, bytes);
     }
 
     @Override

@@ -158,11 +158,12 @@ final class MediaDriverLauncher {
         .sendChannelEndpointSupplier(
             (channel, status, context) ->
                 channel.isResponseControlMode()
-                    ? new UdpReplySender(channel, status, context, datagram, loop)
-                    : new BatchingUdpSender(channel, status, context, datagram, loop))
+                    ? new UdpReplySender(channel, status, context, settings, loop)
+                    : new BatchingUdpSender(channel, status, context, settings, loop))
         .receiveChannelEndpointSupplier(
             (channel, dispatcher, status, context) ->
-                new BatchingUdpReceiver(channel, dispatcher, status, context, loop, incoming))
+                new BatchingUdpReceiver(
+                    channel, dispatcher, status, context, settings, loop, incoming))
         // The executor would poll a thousand times a second, more than all other work of an idle
         // node. It is not needed, because numeric addresses require no DNS lookup.
         .asyncExecutorEnabled(false)

@@ -23,6 +23,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param maxPeers the maximum number of clients of an OSD
  * @param memoryBytes an OSD's payload memory for all its clients
  * @param mtuBytes the size of datagrams to other hosts
+ * @param udpOffload whether sockets use segmentation and receive offload where the system has them
  * @param tlsContext secures streams between hosts; shared memory is then restricted to its owner
  */
 public record ObjectStreamSettings(
@@ -38,6 +39,7 @@ public record ObjectStreamSettings(
     int maxPeers,
     long memoryBytes,
     int mtuBytes,
+    boolean udpOffload,
     TlsContext tlsContext) {
   /**
    * Below the publication window, half of a 16 MiB term, so that a full request window fits into
@@ -116,6 +118,7 @@ public record ObjectStreamSettings(
         c.getInt("max-peers"),
         c.getBytes("memory"),
         Math.toIntExact(c.getBytes("mtu")),
+        c.getBoolean("udp-offload"),
         tlsContext);
   }
 }

@@ -20,6 +20,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class UdpReplySender extends SendChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final boolean mayOffload;
   private final DatagramSize size;
   private final ReplyAddressTable addresses = new ReplyAddressTable();
 
@@ -32,11 +33,12 @@ final class UdpReplySender extends SendChannelEndpoint {
       UdpChannel channel,
       AtomicCounter status,
       MediaDriver.Context context,
-      DatagramSize size,
+      ObjectStreamSettings settings,
       MediaDriverLoop loop) {
     super(channel, status, context);
-    this.size = size;
+    this.size = settings.datagram();
     this.loop = loop;
+    this.mayOffload = settings.udpOffload();
   }
 
   @Override
@@ -121,7 +123,7 @@ final class UdpReplySender extends SendChannelEndpoint {
 
     @Override
     public boolean setSegmentSize(int bytes) {
-      if (!useSegmentSize(bytes)) {
+      if (!mayOffload || !useSegmentSize(bytes)) {
         return false;
       }
       segmentBytes = bytes;

@@ -157,6 +157,17 @@ final class BatchEndpointsTest {
   }
 
   @Test
+  void sendsEachDatagramByItselfIfOffloadIsOff() throws InterruptedException {
+    String receiver = driver("udp-offload = off").directory();
+    Subscription in = subscribe(receiver);
+    MediaDriverLauncher.EmbeddedDriver driver = driver("udp-offload = off");
+
+    transfer(sender(driver), in, receiver, MIB);
+
+    assertThat(driver.sendCalls()).isGreaterThan(MIB / 1408);
+  }
+
+  @Test
   void sendsAMibInAtMost25SystemCalls() throws InterruptedException {
     String receiver = driver("").directory();
     Subscription in = subscribe(receiver);

@@ -18,6 +18,7 @@ final class ObjectStreamSettingsFixture {
       max-peers = 1024
       memory = 64MiB
       mtu = 1408
+      udp-offload = on
       """;
 
   private ObjectStreamSettingsFixture() {}

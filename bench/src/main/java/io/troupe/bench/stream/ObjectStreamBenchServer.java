@@ -45,6 +45,7 @@ final class ObjectStreamBenchServer implements AutoCloseable {
             1024,
             256 << 20,
             1408,
+            true,
             tlsContext));
   }
 

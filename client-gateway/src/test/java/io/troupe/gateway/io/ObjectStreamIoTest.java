@@ -63,6 +63,7 @@ final class ObjectStreamIoTest {
               max-peers = 1024
               memory = 64MiB
               mtu = 1408
+              udp-offload = on
               """));
 
   /** Whether a member that has refused a request counts as one that does not serve the set. */
