@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param rootRedundancy the root directory's {@link Redundancy#number} for new files; 0 for the
  *     volume's, and in partitions without the root
- * @param excludedOsds those that lack a label that the volume requires
+ * @param excludedOsds those that the volume cannot use: by their site or labels, or as caches
  */
 public record VolumeUsage(
     long inodes,

@@ -36,7 +36,22 @@ public final class NodeLabels {
 
   private static final String CACHE_SETTING = "troupe.osd.cache-size";
 
+  /** The reserved label of {@code troupe.osd.cache-only}; absent for the value {@code auto}. */
+  private static final String CACHE_ONLY_KEY = "troupe.cache-only";
+
+  private static final String CACHE_ONLY_SETTING = "troupe.osd.cache-only";
+
   private NodeLabels() {}
+
+  /** Whether the labels are those of an OSD that must store nothing but its cache. */
+  public static boolean isCacheOnly(List<String> labels) {
+    return labels.contains(CACHE_ONLY_KEY + "=true");
+  }
+
+  /** Whether an OSD has a cache, and its operator has not said that it is meant for data too. */
+  public static boolean mayBeCacheOnly(List<String> labels) {
+    return cacheBytesIn(labels) > 0 && !labels.contains(CACHE_ONLY_KEY + "=false");
+  }
 
   /** Returns the size of the cache among a node's labels; 0 if it has none. */
   public static long cacheBytesIn(List<String> labels) {
@@ -75,6 +90,23 @@ public final class NodeLabels {
     labels.remove(CACHE_KEY);
     if (config.hasPath(CACHE_SETTING) && config.getBytes(CACHE_SETTING) > 0) {
       labels.put(CACHE_KEY, config.getBytes(CACHE_SETTING).toString());
+    }
+    labels.remove(CACHE_ONLY_KEY);
+    String cacheOnly =
+        config.hasPath(CACHE_ONLY_SETTING) ? config.getString(CACHE_ONLY_SETTING) : "auto";
+    switch (cacheOnly) {
+      case "auto" -> {}
+      case "off", "false", "no" -> labels.put(CACHE_ONLY_KEY, "false");
+      case "on", "true", "yes" -> {
+        if (!labels.containsKey(CACHE_KEY)) {
+          throw new IllegalArgumentException(
+              CACHE_ONLY_SETTING + " must not be on without " + CACHE_SETTING);
+        }
+        labels.put(CACHE_ONLY_KEY, "true");
+      }
+      default ->
+          throw new IllegalArgumentException(
+              "%s must be on, off or auto, not \"%s\"".formatted(CACHE_ONLY_SETTING, cacheOnly));
     }
     return labels.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList();
   }

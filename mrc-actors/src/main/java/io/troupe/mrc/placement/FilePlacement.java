@@ -26,7 +26,7 @@ public interface FilePlacement {
   }
 
   /** Returns the OSDs that lack a label that the volume requires. */
-  default List<NodeId> excludedOsds() {
+  default List<NodeId> excludedOsds(int rootRedundancy) {
     return List.of();
   }
 }

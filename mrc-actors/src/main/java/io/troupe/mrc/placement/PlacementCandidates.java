@@ -1,5 +1,6 @@
 package io.troupe.mrc.placement;
 
+import io.troupe.actors.cache.CacheOsds;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
@@ -16,6 +17,7 @@ import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.PlacementWeights;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Selects the OSDs and replica sets of a DIR view that can receive a volume's data. Pure.
@@ -24,7 +26,11 @@ import java.util.Optional;
  * @param weights that policy's answer
  */
 public record PlacementCandidates(
-    ClusterView view, ClusterPolicies policies, String placement, PlacementWeights weights) {
+    ClusterView view,
+    ClusterPolicies policies,
+    VolumeId volume,
+    String placement,
+    PlacementWeights weights) {
   /** A set with a member that the policy excludes gets files only if no other set can. */
   private static final double LAST_RESORT_WEIGHT = 1e-200;
 
@@ -43,7 +49,7 @@ public record PlacementCandidates(
     ClusterPolicies policies = cluster.policies();
     String placement = policies.volume(volume).placement();
     return new PlacementCandidates(
-        view, policies, placement, evaluator.weights(view, policies, placement));
+        view, policies, volume, placement, evaluator.weights(view, policies, placement));
   }
 
   /**
@@ -56,6 +62,7 @@ public record PlacementCandidates(
             .filter(s -> !s.drains())
             .map(RegisteredNode::record)
             .filter(s -> allowsSingleCopy(s.node()))
+            .filter(avoidedCaches().negate())
             .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weights.of(s.node())))
             .toList()
         : view.sets().stream()
@@ -70,13 +77,22 @@ public record PlacementCandidates(
         ? view.set(osd.set()).filter(set -> matches(set, replicas)).isPresent()
         : replicas == 1
             && view.service(osd.node())
-                .filter(s -> s.drains() || (!placement.isEmpty() && !allowsSingleCopy(osd.node())))
+                .filter(
+                    s ->
+                        s.drains()
+                            || avoidedCaches().test(s.record())
+                            || (!placement.isEmpty() && !allowsSingleCopy(osd.node())))
                 .isEmpty();
   }
 
   /** Whether the DIR has yet to create the policy's sets with that {@link Redundancy#number}. */
   public boolean lacksSets(int replicas) {
     return replicas != 1 && view.sets().stream().noneMatch(set -> matches(set, replicas));
+  }
+
+  private Predicate<NodeRegistration> avoidedCaches() {
+    CacheOsds caches = new CacheOsds(view, policies, volume);
+    return caches.areNeeded(this::allowsSingleCopy) ? osd -> false : caches::isCache;
   }
 
   private boolean allowsSingleCopy(NodeId osd) {

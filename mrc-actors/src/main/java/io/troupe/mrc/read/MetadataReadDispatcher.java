@@ -7,7 +7,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.function.IntFunction;
 
 /** Answers read-only commands from one partition's records. */
 public final class MetadataReadDispatcher {
@@ -17,10 +17,11 @@ public final class MetadataReadDispatcher {
    * Answers any read except lookups and listings, which may span partitions; see {@link
    * DirectoryEntryResolver}.
    *
-   * @param excludedOsds see {@link io.troupe.actors.fs.VolumeUsage#excludedOsds}
+   * @param excludedOsds by the root directory's redundancy; see {@link
+   *     io.troupe.actors.fs.VolumeUsage#excludedOsds}
    */
   public static void answer(
-      VolumeCommand.Read read, NamespaceReader namespace, Supplier<List<NodeId>> excludedOsds) {
+      VolumeCommand.Read read, NamespaceReader namespace, IntFunction<List<NodeId>> excludedOsds) {
     switch (read) {
       case VolumeCommand.GetAttributes c -> c.replyTo().tell(namespace.attributes(c.inode()));
       case VolumeCommand.Describe c -> c.replyTo().tell(namespace.describe(c.inode()));
@@ -28,7 +29,9 @@ public final class MetadataReadDispatcher {
       case VolumeCommand.GetXattr c -> c.replyTo().tell(namespace.xattr(c.inode(), c.name()));
       case VolumeCommand.ListXattrs c -> c.replyTo().tell(namespace.xattrs(c.inode()));
       case VolumeCommand.GetUsage c ->
-          c.replyTo().tell(namespace.usage().map(u -> u.excluding(excludedOsds.get())));
+          c.replyTo()
+              .tell(
+                  namespace.usage().map(u -> u.excluding(excludedOsds.apply(u.rootRedundancy()))));
       case VolumeCommand.GetProtection c ->
           c.replyTo().tell(namespace.protection(c.inode(), c.name()));
       case VolumeCommand.GetReservation c ->

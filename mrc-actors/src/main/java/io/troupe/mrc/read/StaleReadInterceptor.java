@@ -10,6 +10,7 @@ import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.placement.ExcludedOsds;
 import io.troupe.sharding.ClusterViewCache;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -149,7 +151,9 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
       boolean isFresh = newest || replicaStalenessTracker.isWithin(relaxed.maxAge().toNanos(), at);
       if (isFresh || relaxed.maxAge().equals(VolumeCommand.Relaxed.ANY_AGE)) {
         answer(
-            relaxed, new NamespaceReader(partition, records.at(now)), () -> excludedOsds(context));
+            relaxed,
+            new NamespaceReader(partition, records.at(now)),
+            root -> excludedOsds(context, root));
       } else {
         relaxed.refuse(Errno.EAGAIN, "partition " + partition + " may be stale on this node");
       }
@@ -161,16 +165,16 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
     }
   }
 
-  private List<NodeId> excludedOsds(TypedActorContext<VolumeCommand> context) {
+  private List<NodeId> excludedOsds(TypedActorContext<VolumeCommand> context, int rootRedundancy) {
     ClusterViewCache cluster = ClusterViewCache.get(context.asJava().getSystem());
-    return cluster.policies().excludedOsds(cluster.view(), partition.volume());
+    return ExcludedOsds.of(cluster.view(), cluster.policies(), partition, rootRedundancy);
   }
 
   /** Answers a read, unless it hits a transaction's lock, which only the master can resolve. */
   private void answer(
       VolumeCommand.Relaxed relaxed,
       NamespaceReader namespace,
-      Supplier<List<NodeId>> excludedOsds) {
+      IntFunction<List<NodeId>> excludedOsds) {
     Predicate<Result<?>> held =
         result -> {
           boolean isHeld = result instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;

@@ -14,6 +14,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.placement.ExcludedOsds;
 import io.troupe.mrc.placement.FilePlacement;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
@@ -90,8 +91,8 @@ final class ClusterViewFilePlacement implements FilePlacement {
   }
 
   @Override
-  public List<NodeId> excludedOsds() {
-    return dirViewCache.policies().excludedOsds(dirViewCache.view(), partition.volume());
+  public List<NodeId> excludedOsds(int rootRedundancy) {
+    return ExcludedOsds.of(dirViewCache.view(), dirViewCache.policies(), partition, rootRedundancy);
   }
 
   private int defaultRedundancy(ClusterView view, ClusterPolicies policies) {

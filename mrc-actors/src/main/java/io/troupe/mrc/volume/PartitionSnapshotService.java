@@ -174,7 +174,7 @@ final class PartitionSnapshotService {
                     snapshot.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),
                     c.replyTo(),
                     found -> false);
-            default -> MetadataReadDispatcher.answer(request.read(), namespace, List::of);
+            default -> MetadataReadDispatcher.answer(request.read(), namespace, root -> List.of());
           }
         });
   }

@@ -2,6 +2,7 @@ package io.troupe.mrc.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodePolicies;
@@ -15,7 +16,9 @@ import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import io.troupe.sharding.PlacementEvaluator;
@@ -27,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class PlacementCandidatesTest {
+  private static final VolumeId VOLUME = new VolumeId(new UUID(2, 2));
+
   private static NodeId node(int n) {
     return new NodeId(new UUID(1, n));
   }
@@ -77,6 +82,7 @@ final class PlacementCandidatesTest {
     return new PlacementCandidates(
         view,
         policies,
+        VOLUME,
         placement,
         new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0)
             .weights(view, policies, placement));
@@ -146,5 +152,52 @@ final class PlacementCandidatesTest {
                 .excludedOsds(view(), volume))
         .isEmpty();
     assertThat(LABELS.excludedOsds(view(), volume)).isEmpty();
+  }
+
+  private static ClusterPolicies withCache(String cacheOnly) {
+    List<String> labels =
+        NodeLabels.of(
+            ConfigFactory.parseString(
+                "troupe.node.site = b, troupe.osd { cache-size = 1GiB, cache-only = "
+                    + cacheOnly
+                    + " }"));
+    return ClusterPolicies.NONE.with(new NodePolicies(node(3), labels, List.of()));
+  }
+
+  @Test
+  void aCacheGetsNoSingleCopiesEvenWhileTheOtherOsdsAreOffline() {
+    PlacementCandidates candidates = candidates(view(), withCache("auto"), "");
+    ClusterView outage =
+        new ClusterView(
+            new ViewVersion(1, 2),
+            Stream.of(1, 3)
+                .map(n -> new RegisteredNode(osd(n), n == 3, 0, 0, false, false))
+                .toList(),
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.NEWEST,
+            List.of());
+
+    assertThat(candidates.list(1))
+        .extracting(c -> c.osd().node())
+        .containsExactly(node(1), node(2));
+    assertThat(candidates.satisfies(OsdId.of(node(3)), 1)).isFalse();
+    assertThat(candidates(outage, withCache("auto"), "").list(1)).isEmpty();
+  }
+
+  @Test
+  void anOsdWithACacheStoresFilesIfTheOperatorSaysSoOrTheVolumeHasNoOther() {
+    assertThat(candidates(view(), withCache("off"), "").list(1)).hasSize(3);
+    assertThat(candidates(view(), withCache("auto"), "sites=b").list(1)).hasSize(1);
+  }
+
+  @Test
+  void dfCountsACacheOnlyIfItGetsTheVolumesFiles() {
+    PartitionId root = new PartitionId(VOLUME, 0);
+
+    assertThat(ExcludedOsds.of(view(), withCache("auto"), root, 0)).containsExactly(node(3));
+    assertThat(ExcludedOsds.of(view(), withCache("auto"), root, 3)).isEmpty();
+    assertThat(ExcludedOsds.of(view(), withCache("auto"), new PartitionId(VOLUME, 1), 0)).isEmpty();
+    assertThat(ExcludedOsds.of(view(), withCache("on"), root, 3)).containsExactly(node(3));
   }
 }

@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.policy.NodeLabels;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -38,6 +39,11 @@ final class OsdDrainPlanner {
     }
     if (state.draining().contains(node) == drains) {
       return Result.ok(Optional.empty());
+    }
+    if (!drains && NodeLabels.isCacheOnly(state.policies().node(node).labels())) {
+      return Result.failed(
+          Errno.EINVAL,
+          "OSD " + node + " is only a cache; restart it with troupe.osd.cache-only = off");
     }
     ClusterCatalogState next = state.draining(node, drains);
     Optional<String> shortage = drains ? drainShortage(next, node, now) : Optional.empty();

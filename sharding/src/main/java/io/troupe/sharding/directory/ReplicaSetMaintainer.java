@@ -82,7 +82,10 @@ final class ReplicaSetMaintainer {
       return Optional.empty();
     }
     Optional<ReplicaSet> moved = move(state, online, bytes, now);
-    if (moved.isEmpty() || state.draining().isEmpty()) {
+    if (moved.isEmpty()
+        || state.sets().stream()
+            .flatMap(set -> set.replicas().stream())
+            .noneMatch(state.draining()::contains)) {
       // drains are not paced, since an operator may be waiting
       nextMove = now.plus(MOVE_INTERVAL);
     }

@@ -8,6 +8,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.policy.NodeLabels;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -91,10 +92,22 @@ final class ServiceRegistrar {
     }
     reports.put(report.node(), report);
     NodePolicies durable = report.durablePart();
-    return durable.equals(state.policies().node(report.node()))
-        ? Optional.empty()
-        : Optional.of(state.with(state.policies().with(durable)))
-            .filter(next -> !sizeLimit.isFull(next));
+    ClusterCatalogState next = state;
+    NodePolicies stored = state.policies().node(report.node());
+    boolean isChanged = !durable.equals(stored);
+    if (isChanged) {
+      next = next.with(next.policies().with(durable));
+    }
+    // A cache-only OSD drains for as long as it has that setting. Nodes of every release then place
+    // nothing on it, and the data that it had before moves away.
+    boolean isCacheOnly = NodeLabels.isCacheOnly(report.labels());
+    if (isCacheOnly
+        ? !state.draining().contains(report.node())
+        : NodeLabels.isCacheOnly(stored.labels())) {
+      next = next.draining(report.node(), isCacheOnly);
+      isChanged = true;
+    }
+    return isChanged && !sizeLimit.isFull(next) ? Optional.of(next) : Optional.empty();
   }
 
   /**

@@ -192,6 +192,25 @@ final class SitePlacementTest {
   }
 
   @Test
+  void aCacheOnlyOsdGivesUpItsReplicasUntilTheSettingIsRemoved() {
+    start("a", 1, 2, 3);
+    create("a", 3);
+
+    nodes.put(3, List.of("troupe.cache=1", "troupe.cache-only=true", "troupe.site=a"));
+    run(20);
+    assertThat(sets()).allMatch(set -> set.replicas().contains(node(3)));
+
+    start("a", 4);
+    run(60);
+    assertThat(sets()).noneMatch(set -> set.replicas().contains(node(3)));
+    assertThatThrownBy(() -> core.drains.drain(state, node(3), false, now).orThrow())
+        .hasMessageContaining("is only a cache");
+
+    start("a", 3);
+    assertThat(state.draining()).isEmpty();
+  }
+
+  @Test
   void aDrainStaysInItsSite() {
     start("a", 1, 2, 3);
     start("b", 4);

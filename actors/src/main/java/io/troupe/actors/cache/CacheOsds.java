@@ -1,0 +1,63 @@
+package io.troupe.actors.cache;
+
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.NodeLabels;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Keeps a volume's data off the OSDs that operators treat as disposable caches. Pure. */
+public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId volume) {
+  /** Whether an OSD may have been started just for its cache. */
+  public boolean isCache(NodeRegistration osd) {
+    List<String> labels = policies.node(osd.node()).labels();
+    return NodeLabels.isCacheOnly(labels)
+        || (NodeLabels.mayBeCacheOnly(labels) && !osd.has(Role.DIR) && !osd.has(Role.MRC));
+  }
+
+  /**
+   * Whether the volume has too few other OSDs for its unreplicated files. Offline and full OSDs
+   * count, so that an outage sends no file to a cache.
+   *
+   * @param isAllowed whether the volume's placement policy and sites allow such files on an OSD
+   */
+  public boolean areNeeded(Predicate<NodeId> isAllowed) {
+    int width = view.volume(volume).map(v -> v.policy().striping().width()).orElse(1);
+    return view.services().stream()
+            .filter(s -> !s.drains())
+            .map(RegisteredNode::record)
+            .filter(s -> s.has(Role.OSD) && isAllowed.test(s.node()) && !isCache(s))
+            .limit(width)
+            .count()
+        < width;
+  }
+
+  /** Returns the caches that get none of the volume's unreplicated files, or of its other files. */
+  public Set<NodeId> avoided(boolean isUnreplicated) {
+    Set<NodeId> caches = new HashSet<>();
+    policies.nodes().stream()
+        .filter(n -> NodeLabels.mayBeCacheOnly(n.labels()))
+        .flatMap(n -> view.service(n.node()).stream())
+        .map(RegisteredNode::record)
+        .filter(this::isCache)
+        .forEach(s -> caches.add(s.node()));
+    if (!caches.isEmpty() && (!isUnreplicated || areNeededByLabels())) {
+      caches.removeIf(osd -> !NodeLabels.isCacheOnly(policies.node(osd).labels()));
+    }
+    return caches;
+  }
+
+  private boolean areNeededByLabels() {
+    List<NodeId> excluded = policies.excludedOsds(view, volume);
+    SiteList sites = policies.volume(volume).sites();
+    return areNeeded(osd -> !excluded.contains(osd) && sites.isPrimary(policies.siteOf(osd)));
+  }
+}
