@@ -103,7 +103,8 @@ public sealed interface ReplicaCommand {
    * need further requests. Ranges written with zeros may or may not be listed.
    *
    * @param checks scrub instead: read all replicas of objects for a few tenths of a second, and
-   *     repair bad ones. Older releases ignore it
+   *     repair bad ones. A list of segment or shard files then has their lengths. Older releases
+   *     ignore it
    */
   record FindExtents(
       long fromObject,
@@ -259,6 +260,17 @@ public sealed interface ReplicaCommand {
    */
   record RuleOutTruncate(int truncateEpoch, long ageMillis, ActorRef<Result<Boolean>> replyTo)
       implements ReplicaCommand {}
+
+  /**
+   * Asks where a coded set's stripes are. It is addressed like {@link Coding}. Since protocol 22.
+   */
+  record GetStripeHealth(ActorRef<Result<StripeHealth>> replyTo) implements ReplicaCommand {}
+
+  /**
+   * Asks an OSD how many bytes of shards it can take now, including its recovery reserve. Since
+   * protocol 22.
+   */
+  record GetShardSpace(ActorRef<Result<Long>> replyTo) implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

@@ -87,6 +87,7 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.NodeProcess;
@@ -517,6 +518,10 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         SnapshotRequest.GetDirectoryName.class,
         SnapshotRequest.SetDirectoryName.class,
         StoreSnapshotRequest.Forget.class,
-        ReplicaCommand.RuleOutTruncate.class);
+        ReplicaCommand.RuleOutTruncate.class,
+        ReplicaCommand.GetStripeHealth.class,
+        StripeHealth.class,
+        StripeHealth.SiteShards.class,
+        ReplicaCommand.GetShardSpace.class);
   }
 }

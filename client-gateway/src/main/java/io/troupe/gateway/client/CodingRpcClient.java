@@ -13,6 +13,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.RetryExecutor;
@@ -22,7 +23,9 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /** Sends the administrative requests about erasure codes, with retries. Any thread may call it. */
 record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
@@ -63,17 +66,23 @@ record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
   }
 
   CompletionStage<Result<CodingStatus>> status(int set, int codeBelow) {
+    return askMaster(set, r -> new ReplicaCommand.Coding(codeBelow, r));
+  }
+
+  CompletionStage<Result<StripeHealth>> stripeHealth(int set) {
+    return askMaster(set, ReplicaCommand.GetStripeHealth::new);
+  }
+
+  private <T> CompletionStage<Result<T>> askMaster(
+      int set, Function<ActorRef<Result<T>>, ReplicaCommand> request) {
     if (ReplicaSet.codeOf(set).isEmpty()) {
       return AsyncResultCombinators.failed(
           Errno.EINVAL, "replica set " + set + " has no erasure code");
     }
-    Supplier<CompletionStage<Result<CodingStatus>>> ask =
+    Supplier<CompletionStage<Result<T>>> ask =
         () ->
             cluster.askReplica(
-                OsdId.ofSet(set),
-                ReplicaCommand.Coding.file(set),
-                r -> new ReplicaCommand.Coding(codeBelow, r),
-                STATUS_ATTEMPT_TIMEOUT);
+                OsdId.ofSet(set), ReplicaCommand.Coding.file(set), request, STATUS_ATTEMPT_TIMEOUT);
     return retry(
         STATUS_TIMEOUT, () -> cluster.view().set(set).isPresent() ? ask.get() : afterRefresh(ask));
   }

@@ -28,6 +28,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.InodeNameLookupResult;
@@ -193,6 +194,12 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<CodingStatus> codingStatus(int set, int codeBelow) {
     return unwrap(coding.status(set, codeBelow));
+  }
+
+  /** Asks the master of a coded replica set where its stripes are. Needs protocol 22. */
+  @InternalApi
+  public CompletionStage<StripeHealth> stripeHealth(int set) {
+    return unwrap(coding.stripeHealth(set));
   }
 
   /**

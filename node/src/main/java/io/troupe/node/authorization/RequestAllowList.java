@@ -177,7 +177,8 @@ final class RequestAllowList {
    * only nodes may address.
    */
   static boolean isToCodedSet(ClientRequestEnvelope.ToReplica request) {
-    return request.command() instanceof ReplicaCommand.Coding
+    return (request.command() instanceof ReplicaCommand.Coding
+            || request.command() instanceof ReplicaCommand.GetStripeHealth)
         && request.osd().isSet()
         && ReplicaSet.codeOf(request.osd().set()).isPresent()
         && request.file().equals(ReplicaCommand.Coding.file(request.osd().set()));

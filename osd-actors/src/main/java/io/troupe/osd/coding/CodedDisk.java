@@ -5,6 +5,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.osd.store.ReferencedBlockIndex;
 import io.troupe.osd.store.ReplicaRepairContext;
 import io.troupe.osd.store.ReplicaUnreachableException;
@@ -29,13 +30,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class CodedDisk implements SegmentDisk {
   /** Keeps the record of a stripe within a proposal of the set's log. */
-  public static final long MAX_SEGMENT_BYTES = 256L << 20;
+  static final long MAX_SEGMENT_BYTES = 256L << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(CodedDisk.class);
 
   private final SegmentDisk replicated;
   private final StripeReader reader;
   private final SegmentChanges changes = new SegmentChanges();
+  private volatile boolean isFreeingSpace;
 
   /** The store's open files of the segments that are not coded. */
   private final Map<Integer, CodedSegmentFile> uncoded = new ConcurrentHashMap<>();
@@ -55,6 +57,16 @@ public final class CodedDisk implements SegmentDisk {
     this.replicated = replicated;
     this.reader =
         new StripeReader(new StripeIndex(records), client, pool, new ShardFaults(), rules);
+  }
+
+  /**
+   * Limits the segments on a small disk, so that its recovery reserve has room to code them again.
+   */
+  public static long maxSegmentBytes(long capacityBytes) {
+    long kept =
+        OsdDiskReserveGuard.Purpose.RECOVERY.keptBytes(
+            OsdDiskReserveGuard.recoveryReserveBytes(capacityBytes));
+    return Math.clamp(kept / Stripe.ROW * Stripe.ROW, Stripe.ROW, MAX_SEGMENT_BYTES);
   }
 
   StripeReader reader() {
@@ -141,7 +153,7 @@ public final class CodedDisk implements SegmentDisk {
         return new Scattered();
       }
       Stripe.Shard shard = stripe.get().stripe().shards().get(pieces.getFirst().shard());
-      if (!reader.isUsable(shard)) {
+      if (!reader.isUsable(shard) || reader.client().slowOsds().isSuspect(shard.osd())) {
         return new Scattered();
       }
       osds.add(shard.osd());
@@ -254,5 +266,19 @@ public final class CodedDisk implements SegmentDisk {
   @Override
   public long totalBytes() throws IOException {
     return replicated.totalBytes();
+  }
+
+  @Override
+  public long peerFreeBytes() {
+    return replicated.peerFreeBytes();
+  }
+
+  @Override
+  public boolean isFreeingSpace() {
+    return isFreeingSpace;
+  }
+
+  void setFreeingSpace(boolean isFreeing) {
+    isFreeingSpace = isFreeing;
   }
 }

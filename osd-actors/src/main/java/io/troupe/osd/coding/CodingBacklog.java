@@ -1,16 +1,20 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.osd.store.BlockAllocationTracker;
 import io.troupe.osd.store.ReferencedBlockIndex;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
@@ -22,8 +26,14 @@ final class CodingBacklog {
   /** A stripe is coded again when this fraction of its blocks is dead. */
   private static final int DEAD_DIVISOR = 4;
 
-  /** Scans take a tenth of the time at most. */
+  /** Scans take a tenth of the time at most, unless a user or a writer waits for them. */
   private static final int PAUSE_PER_SCAN = 10;
+
+  /** For a scan that will find no work, and only corrects the reported sizes. */
+  private static final int PAUSE_PER_RECOUNT = 100;
+
+  /** A segment to code, and the OSDs of its shards. */
+  record Placed(int segment, LiveBlocks blocks, Map<Integer, NodeId> targets) {}
 
   /** The delay before a scan for freed blocks, or for segments whose job has failed. */
   private static final long RESCAN_MILLIS = Duration.ofSeconds(5).toMillis();
@@ -46,6 +56,9 @@ final class CodingBacklog {
   private int scannedBelow;
   private int codedBelow;
   private boolean hasScanned;
+
+  /** Whether segments are ready, and none of them could be placed. */
+  private boolean isStuck;
 
   /**
    * Whether the last scan has led to a stripe, or found one to code again, so that the next may
@@ -83,8 +96,9 @@ final class CodingBacklog {
    * Continues or starts a scan, and returns whether it did any work.
    *
    * @param canCode whether there are enough OSDs for a new stripe
+   * @param isUrgent whether space is short, so that full segments are coded whatever their age
    */
-  boolean scan(boolean canCode, long nowMillis) throws IOException {
+  boolean scan(boolean canCode, boolean isUrgent, long nowMillis) throws IOException {
     if (scan.isPresent()) {
       if (scan.get().step()) {
         finish(scan.get(), nowMillis);
@@ -92,13 +106,21 @@ final class CodingBacklog {
       return true;
     }
     int below = schedule.codableBelow(allocations.end(), nowMillis);
+    // The limit never falls, even when the urgency ends.
+    below =
+        Math.max(
+            below,
+            isUrgent
+                ? Math.max(scannedBelow, CodingSchedule.segmentOf(allocations.end()))
+                : scannedBelow);
     if (below > CodingSchedule.segmentOf(allocations.end())) {
       allocations.sealSegment();
     }
     if (disk.reader().rules().contains(CodingSafetyRule.CODE_ONLY_SETTLED_SEGMENTS)) {
       below = Math.min(below, CodingSchedule.segmentOf(allocations.settled()));
     }
-    if ((hasScanned && canCode && !ready.isEmpty()) || !isScanDue(below, canCode, nowMillis)) {
+    if ((hasScanned && canCode && !ready.isEmpty() && !isStuck)
+        || !isScanDue(below, canCode, isUrgent, nowMillis)) {
       return false;
     }
     var unused =
@@ -112,24 +134,60 @@ final class CodingBacklog {
                 objects,
                 disk.changes(),
                 below,
+                canCode ? emptiestStripes() : List.of(),
                 segment -> canCode && needsCoding(segment) && !isPostponed.test(segment)));
     scanStartedAtMillis = nowMillis;
     return true;
   }
 
-  private boolean isScanDue(int below, boolean canCode, long nowMillis) {
+  private boolean isScanDue(int below, boolean canCode, boolean isUrgent, long nowMillis) {
     long pause = Math.abs(nowMillis - scanEndedAtMillis);
     boolean isRequested = schedule.requestedBelow() > scannedBelow;
     if (!hasScanned || (isRequested && below >= schedule.requestedBelow())) {
       return true;
     }
+    long scanMillis = scanEndedAtMillis - scanStartedAtMillis;
     boolean hasLeftovers = canCode && leftovers().anyMatch(isPostponed.negate());
-    if (hasLeftovers && hasProgressed) {
+    boolean hasBacklog = hasLeftovers && hasProgressed;
+    if (hasBacklog && (isUrgent || schedule.requestedBelow() > codedBelow)) {
       return true;
     }
-    return pause >= PAUSE_PER_SCAN * (scanEndedAtMillis - scanStartedAtMillis)
-        && (below > scannedBelow
-            || (pause >= RESCAN_MILLIS && (hasLeftovers || disk.changes().hasFreed())));
+    if (pause < (isUrgent ? 1 : PAUSE_PER_SCAN) * scanMillis) {
+      return false;
+    }
+    if (hasBacklog || below > scannedBelow) {
+      return true;
+    }
+    if (pause < RESCAN_MILLIS) {
+      return false;
+    }
+    Map<Integer, Long> freed = disk.changes().freedCounts();
+    return (hasLeftovers && !isStuck)
+        || (!freed.isEmpty() && pause >= PAUSE_PER_RECOUNT * scanMillis)
+        || freed.entrySet().stream()
+            .anyMatch(
+                e ->
+                    catalog
+                        .get(e.getKey())
+                        .filter(stripe -> isWasteful(stripe, e.getValue()))
+                        .isPresent());
+  }
+
+  /** Keeps the time of a job that has interrupted a scan from lengthening the pause after it. */
+  void onInterrupted(long millis) {
+    if (isScanning()) {
+      scanStartedAtMillis += millis;
+    }
+  }
+
+  /** They need the least room to be coded again. Half of a scan is left to new segments. */
+  private List<Integer> emptiestStripes() {
+    return leftovers()
+        .filter(id -> catalog.get(id).isPresent() && !isPostponed.test(id))
+        .boxed()
+        .sorted(Comparator.comparingInt(id -> counts.getOrDefault(id, 0)))
+        .limit(SegmentScan.MAX_COLLECTED / 2)
+        .toList();
   }
 
   private IntStream leftovers() {
@@ -139,15 +197,17 @@ final class CodingBacklog {
   }
 
   private boolean needsCoding(int segment) {
-    return catalog
-        .get(segment)
-        .map(
-            stripe -> {
-              int dead = stripe.blocks() - counts.getOrDefault(segment, stripe.blocks());
-              // The bad range of a damaged stripe may have become dead.
-              return dead * DEAD_DIVISOR >= stripe.blocks() || (stripe.isDamaged() && dead > 0);
-            })
-        .orElse(true);
+    return catalog.get(segment).map(stripe -> isWasteful(stripe, 0)).orElse(true);
+  }
+
+  private boolean isWasteful(Stripe stripe, long freedSinceScan) {
+    long dead = stripe.blocks() - liveBlocks(stripe) + freedSinceScan;
+    // The bad range of a damaged stripe may have become dead.
+    return dead * DEAD_DIVISOR >= stripe.blocks() || (stripe.isDamaged() && dead > 0);
+  }
+
+  private int liveBlocks(Stripe stripe) {
+    return counts.getOrDefault(stripe.segment(), stripe.blocks());
   }
 
   private void finish(SegmentScan done, long nowMillis) throws IOException {
@@ -157,11 +217,8 @@ final class CodingBacklog {
     scannedBelow = done.below();
     scanEndedAtMillis = nowMillis;
     writtenBeforeScanBytes = 0;
-    hasProgressed =
-        leftovers()
-            .anyMatch(
-                id ->
-                    catalog.get(id).isPresent() && !ready.containsKey(id) && !isPostponed.test(id));
+    isStuck = false;
+    hasProgressed = !ready.keySet().containsAll(emptiestStripes());
     hasScanned = false; // a failed removal must be repeated
     List<Stripe> dead =
         catalog.all().stream().filter(stripe -> !counts.containsKey(stripe.segment())).toList();
@@ -171,18 +228,39 @@ final class CodingBacklog {
     hasScanned = true;
   }
 
-  /** Takes the next segment to code, without the blocks that were freed since the scan. */
-  Optional<Map.Entry<Integer, LiveBlocks>> takeNext() {
-    while (!ready.isEmpty()) {
-      Map.Entry<Integer, LiveBlocks> next = ready.pollFirstEntry();
-      next.getValue().referenced().andNot(disk.changes().freedIn(next.getKey()));
-      if (!next.getValue().referenced().isEmpty()) {
-        return Optional.of(next);
+  /**
+   * Takes the emptiest segment that can be placed, without the blocks that were freed since the
+   * scan.
+   *
+   * @param placement chooses the OSDs for a segment with a number of live blocks
+   */
+  Optional<Placed> takeNext(
+      BiFunction<Integer, Integer, Optional<Map<Integer, NodeId>>> placement) {
+    isStuck = false;
+    for (int segment :
+        ready.keySet().stream()
+            .sorted(Comparator.comparingInt(id -> counts.getOrDefault(id, 0)))
+            .toList()) {
+      LiveBlocks live = Objects.requireNonNull(ready.remove(segment));
+      live.referenced().andNot(disk.changes().freedIn(segment));
+      if (live.referenced().isEmpty()) {
+        counts.remove(segment);
+        hasProgressed = true;
+        continue;
       }
-      counts.remove(next.getKey());
-      hasProgressed = true;
+      Optional<Map<Integer, NodeId>> targets =
+          placement.apply(segment, live.referenced().cardinality());
+      if (targets.isPresent()) {
+        return Optional.of(new Placed(segment, live, targets.get()));
+      }
+      ready.put(segment, live);
     }
+    isStuck = !ready.isEmpty();
     return Optional.empty();
+  }
+
+  boolean isStuck() {
+    return isStuck;
   }
 
   void onCoded(Stripe stripe) {
@@ -218,7 +296,8 @@ final class CodingBacklog {
   }
 
   long liveBytes(Stripe stripe) {
-    return (long) counts.getOrDefault(stripe.segment(), 0) * Stripe.BLOCK;
+    return (long) counts.getOrDefault(stripe.segment(), hasScanned ? 0 : stripe.blocks())
+        * Stripe.BLOCK;
   }
 
   /** See {@link CodingStatus#waitingBytes}. */

@@ -3,9 +3,11 @@ package io.troupe.osd.coding;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.osd.coding.JobFailures.Task;
 import io.troupe.osd.store.BlockAllocationTracker;
 import io.troupe.osd.store.ObjectIndexRecordStore;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.osd.store.ReferencedBlockIndex;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,6 +49,18 @@ public final class ErasureCoder {
   /** An OSD that has failed a write is avoided for this long. */
   private static final long AVOID_MILLIS = Duration.ofMinutes(1).toMillis();
 
+  /** A scan is interrupted this often, to start repairs and to publish the status. */
+  private static final long SCAN_SLICE_MILLIS = 1000;
+
+  /** Space is short below so many times the waiting copies, since other sets have theirs too. */
+  private static final int SHORT_SPACE_FACTOR = 4;
+
+  /**
+   * The time until the members have deleted the copies of a coded segment, and reported their
+   * space.
+   */
+  private static final long FREEING_MILLIS = Duration.ofSeconds(5).toMillis();
+
   /**
    * The coder's configuration.
    *
@@ -82,6 +96,7 @@ public final class ErasureCoder {
   private final CodingBacklog backlog;
   private final StripeScrubber scrubber;
   private final RowBuffers buffers;
+  private final ShardSpace space;
 
   private final JobFailures failures = new JobFailures();
 
@@ -93,6 +108,10 @@ public final class ErasureCoder {
   private Optional<IdleSearch> idle = Optional.empty();
   private boolean isScrubbing;
   private long nowMillis;
+  private long sliceStartedAtMillis;
+  private long codedAtMillis = Long.MIN_VALUE / 2;
+  private boolean isShortOfSpace;
+  private volatile Optional<StripeHealth> stripeHealth = Optional.empty();
   private volatile Optional<CodingStatus> status = Optional.empty();
 
   /**
@@ -121,14 +140,26 @@ public final class ErasureCoder {
             segment -> failures.isPostponed(new Task(segment, false), nowMillis));
     this.scrubber = new StripeScrubber(reader, catalog, settings.scrubInterval());
     this.buffers = new RowBuffers(settings.code());
+    this.space = new ShardSpace(reader.client());
   }
 
   /**
-   * Returns the state before the running job or scan; empty until the index has been scanned once.
-   * The open segment is current, because callers derive from it which data has been written so far.
+   * Returns the state before the running job; empty until the first scan has ended or has run for a
+   * second. Until it ends, the sizes are estimates. The open segment is current, because callers
+   * derive from it which data has been written so far.
    */
   public Optional<CodingStatus> status() {
     return status.map(s -> s.withOpenSegment(CodingSchedule.segmentOf(allocations.end())));
+  }
+
+  /** Returns where the stripes were at the time of the {@link #status}. */
+  public Optional<StripeHealth> stripeHealth() {
+    return stripeHealth;
+  }
+
+  /** Whether writers will soon need the space that coding frees, as of the last step. */
+  public boolean isShortOfSpace() {
+    return isShortOfSpace;
   }
 
   /**
@@ -146,8 +177,11 @@ public final class ErasureCoder {
    * @throws IOException if the index cannot be written; a later step continues
    */
   public Step step(long now) throws IOException {
+    long elapsedMillis = now - nowMillis;
     nowMillis = now;
+    disk.setFreeingSpace(isShortOfSpace && Math.abs(now - codedAtMillis) < FREEING_MILLIS);
     if (job.isPresent()) {
+      backlog.onInterrupted(elapsedMillis);
       return advance(job.get());
     }
     if (catalog.refresh()) {
@@ -156,8 +190,9 @@ public final class ErasureCoder {
     List<ShardHost> hosts = reader.client().hosts();
     retryIfChanged(hosts);
     failedAtMillis.values().removeIf(at -> now - at > AVOID_MILLIS);
-    RepairPlanner planner = new RepairPlanner(hosts, reader, failedAtMillis::containsKey);
-    if (catalog.auditNext(hosts, now)) {
+    space.expire(now);
+    RepairPlanner planner = new RepairPlanner(hosts, reader, space, failedAtMillis::containsKey);
+    if (catalog.auditNext(hosts, now) || scrubber.takeShare(now)) {
       return Step.CONTINUE;
     }
     if (idle.filter(this::isRecent).isPresent()) {
@@ -165,14 +200,25 @@ public final class ErasureCoder {
     }
     int requestedBelow = schedule.requestedBelow();
     idle = Optional.empty();
-    boolean canCode = placeStripe(planner, 0).isPresent();
+    boolean canCode = planner.hasOsdsFor(settings.code());
+    if (backlog.isScanning() && Math.abs(now - sliceStartedAtMillis) >= SCAN_SLICE_MILLIS) {
+      boolean isRepairing = beginRepair(planner);
+      publishStatus(planner, canCode);
+      if (isRepairing) {
+        return Step.CONTINUE;
+      }
+      sliceStartedAtMillis = now;
+    } else if (!backlog.isScanning()) {
+      sliceStartedAtMillis = now;
+      isShortOfSpace = measureShortage();
+    }
     if (backlog.isScanning() || !backlog.hasScanned()) {
-      boolean unused = backlog.scan(canCode, now);
+      boolean unused = backlog.scan(canCode, isShortOfSpace, now);
       return Step.CONTINUE;
     }
     boolean isWorking =
         beginRepair(planner)
-            || backlog.scan(canCode, now)
+            || backlog.scan(canCode, isShortOfSpace, now)
             || (canCode && beginEncode(planner))
             || beginSpread(planner);
     publishStatus(planner, canCode);
@@ -182,6 +228,13 @@ public final class ErasureCoder {
     buffers.release();
     idle = Optional.of(new IdleSearch(now, requestedBelow));
     return scrub();
+  }
+
+  private boolean measureShortage() throws IOException {
+    return allocations.freeBytes()
+        < SHORT_SPACE_FACTOR
+            * (backlog.waitingBytes()
+                + OsdDiskReserveGuard.recoveryReserveBytes(disk.totalBytes()));
   }
 
   private boolean isRecent(IdleSearch search) {
@@ -207,11 +260,6 @@ public final class ErasureCoder {
       idle = Optional.empty();
       failures.removeIf(task -> true);
     }
-  }
-
-  private Optional<Map<Integer, NodeId>> placeStripe(RepairPlanner planner, long seed) {
-    return planner.place(
-        settings.code(), settings.segmentBytes() / settings.code().dataShards(), seed);
   }
 
   private Stream<Stripe> dueStripes() {
@@ -256,18 +304,25 @@ public final class ErasureCoder {
   }
 
   private boolean beginEncode(RepairPlanner planner) throws IOException {
-    Optional<Map.Entry<Integer, LiveBlocks>> next = backlog.takeNext();
+    ErasureCode code = settings.code();
+    Optional<CodingBacklog.Placed> next =
+        backlog.takeNext(
+            (segment, blocks) ->
+                planner.place(
+                    code,
+                    (long) Stripe.shardBlocks(code, blocks) * Stripe.BLOCK,
+                    catalog.get(segment),
+                    nowMillis + segment));
     if (next.isPresent()) {
-      int segment = next.get().getKey();
-      Map<Integer, NodeId> targets = placeStripe(planner, nowMillis + segment).orElseThrow();
+      CodingBacklog.Placed placed = next.get();
       job =
           Optional.of(
               new EncodeJob(
-                  segment,
-                  settings.code(),
+                  placed.segment(),
+                  code,
                   disk,
-                  next.get().getValue(),
-                  writerFor(targets),
+                  placed.blocks(),
+                  writerFor(placed.targets()),
                   buffers));
     }
     return next.isPresent();
@@ -286,10 +341,15 @@ public final class ErasureCoder {
 
   private Step advance(StripeJob running) throws IOException {
     job = Optional.empty();
+    running.writer().targets().values().forEach(shard -> space.forget(shard.osd()));
     try {
       long bytes = running.step();
       if (bytes > 0) {
         job = Optional.of(running);
+        if (running instanceof EncodeJob) {
+          codedAtMillis = nowMillis;
+          scrubber.onRowCoded();
+        }
         return new Step(bytes, Duration.ZERO);
       }
       running.writer().sync();
@@ -360,6 +420,7 @@ public final class ErasureCoder {
     StripeTotals totals = new StripeTotals(settings.code(), planner);
     job.ifPresent(running -> running.writer().targets().values().forEach(totals::addUnfinished));
     catalog.all().forEach(stripe -> totals.add(stripe, backlog.liveBytes(stripe)));
+    stripeHealth = Optional.of(totals.toHealth(reader.client().slowOsds().persistentlySlow()));
     status =
         Optional.of(
             totals.toStatus(
@@ -367,12 +428,26 @@ public final class ErasureCoder {
   }
 
   private Optional<String> blockedBy(RepairPlanner planner, boolean canCode) {
-    if ((!canCode && backlog.hasLeftovers())
+    Optional<String> site =
+        catalog.all().stream().flatMap(stripe -> planner.awaitedSite(stripe).stream()).findFirst();
+    if (site.isPresent()) {
+      return Optional.of(
+          "site %s is offline, and its shards are not rebuilt in other sites; start its OSDs, or decommission them"
+              .formatted(site.get()));
+    }
+    if (((!canCode || backlog.isStuck()) && backlog.hasLeftovers())
         || catalog.all().stream()
             .anyMatch(stripe -> planner.needsRepair(stripe) && planner.repair(stripe).isEmpty())) {
       return Optional.of(
-          "code %s needs %d OSDs that are online, have free space and are not draining; start or add an OSD"
+          "code %s needs %d OSDs that are online, have free space and are not draining, spread over its hosts, zones and sites; start the offline OSDs, delete files, or add OSDs beside the full ones"
               .formatted(settings.code(), settings.code().shards()));
+    }
+    if (job.isEmpty()
+        && catalog.all().stream()
+            .anyMatch(stripe -> planner.isMisplaced(stripe) && planner.spread(stripe).isEmpty())) {
+      return Optional.of(
+          "stripes of code %s have too many shards in one host, zone or site, and the other OSDs are full or offline; start them, delete files, or add OSDs beside them"
+              .formatted(settings.code()));
     }
     return failures.blockingCause();
   }

@@ -4,16 +4,23 @@ import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** Judges stripes and chooses the OSDs of new shards, from one view of the cluster. Has no I/O. */
+/**
+ * Judges stripes and chooses the OSDs of new shards, from one view of the cluster. Its only I/O is
+ * that of {@link ShardSpace}.
+ */
 final class RepairPlanner {
   /**
    * New places for some shards of a stripe.
@@ -25,21 +32,40 @@ final class RepairPlanner {
   private final Map<NodeId, ShardHost> hosts = new LinkedHashMap<>();
   private final StripeReader reader;
   private final Predicate<NodeId> hasJustFailed;
+  private final ShardSpace space;
+  private final boolean hasSites;
+  private final Set<String> onlineSites;
+  private final Map<ErasureCode, ShardConcentration> attainable = new HashMap<>();
 
   /**
    * Creates a planner.
    *
    * @param hasJustFailed the OSDs that get a shard only if no other can
    */
-  RepairPlanner(List<ShardHost> hosts, StripeReader reader, Predicate<NodeId> hasJustFailed) {
+  RepairPlanner(
+      List<ShardHost> hosts,
+      StripeReader reader,
+      ShardSpace space,
+      Predicate<NodeId> hasJustFailed) {
     hosts.forEach(host -> this.hosts.put(host.osd(), host));
     this.reader = reader;
+    this.space = space;
+    this.hasSites = hosts.stream().anyMatch(host -> !host.site().equals(ShardHost.Site.ANY));
+    this.onlineSites =
+        hosts.stream()
+            .filter(host -> host.state().isOnline())
+            .map(ShardHost::siteName)
+            .collect(Collectors.toSet());
     this.hasJustFailed = hasJustFailed;
   }
 
   private ShardHost host(Stripe.Shard shard) {
     return Objects.requireNonNullElseGet(
         hosts.get(shard.osd()), () -> ShardHost.unknown(shard.osd()));
+  }
+
+  List<ShardHost> holders(Stripe stripe) {
+    return stripe.shards().stream().map(this::host).toList();
   }
 
   boolean isOnline(NodeId osd) {
@@ -63,16 +89,52 @@ final class RepairPlanner {
   private boolean mustLeave(Stripe.Shard shard) {
     return switch (host(shard).state()) {
       case UP, AWAY -> reader.faults().isBad(shard);
-      case LEAVING, GONE, REMOVED -> true;
+      case GONE -> !isCutOff(host(shard)) || reader.faults().isBad(shard);
+      case LEAVING, REMOVED -> true;
     };
   }
 
-  /** Places a new stripe; empty if there are too few OSDs. */
-  Optional<Map<Integer, NodeId>> place(ErasureCode code, long shardBytes, long seed) {
+  /** An offline site is waited for, as with copies: its shards would later cross the link again. */
+  private boolean isCutOff(ShardHost host) {
+    return host.state() == ShardHost.State.GONE
+        && !host.site().equals(ShardHost.Site.ANY)
+        && host.site().shards() > 0
+        && !onlineSites.contains(host.siteName());
+  }
+
+  /** Returns the offline site for which a stripe waits instead of being rebuilt. */
+  Optional<String> awaitedSite(Stripe stripe) {
+    return holders(stripe).stream().filter(this::isCutOff).map(ShardHost::siteName).findFirst();
+  }
+
+  private static boolean takesShards(ShardHost host) {
+    return host.state() == ShardHost.State.UP && host.isEligible();
+  }
+
+  /** Whether enough OSDs take shards, whatever their space and failure domains. */
+  boolean hasOsdsFor(ErasureCode code) {
+    return hosts.values().stream().filter(RepairPlanner::takesShards).count() >= code.shards();
+  }
+
+  /**
+   * Places a new stripe. Empty if too few OSDs have room, or if the data would be less safe than it
+   * is now and than it could be.
+   *
+   * @param replaced the stripe that has the data now; empty if it is in copies
+   */
+  Optional<Map<Integer, NodeId>> place(
+      ErasureCode code, long shardBytes, Optional<Stripe> replaced, long seed) {
+    List<ShardHost> before = replaced.map(this::holders).orElse(List.of());
     List<ShardHost> chosen = new ArrayList<>();
     Map<Integer, NodeId> targets = new TreeMap<>();
     for (int shard = 0; shard < code.shards(); shard++) {
-      Optional<ShardHost> next = choose(chosen, shardBytes, seed * code.shards() + shard);
+      Optional<ShardHost> next =
+          choose(
+              chosen,
+              shardBytes,
+              before,
+              host -> isSafe(code, with(chosen, host), before),
+              seed * code.shards() + shard);
       if (next.isEmpty()) {
         return Optional.empty();
       }
@@ -82,12 +144,41 @@ final class RepairPlanner {
     return Optional.of(targets);
   }
 
+  private boolean isSafe(ErasureCode code, List<ShardHost> holders, List<ShardHost> before) {
+    ShardConcentration allowed =
+        attainable.computeIfAbsent(code, this::bestPlacement).max(ShardConcentration.of(before));
+    return ShardConcentration.of(holders).isAsSafeAs(allowed, code.parityShards(), hasSites);
+  }
+
+  /** Places a stripe as if no OSD were full or offline. */
+  private ShardConcentration bestPlacement(ErasureCode code) {
+    List<ShardHost> candidates = new ArrayList<>(hosts.values());
+    candidates.removeIf(
+        host ->
+            !host.isEligible()
+                || host.state() == ShardHost.State.LEAVING
+                || host.state() == ShardHost.State.REMOVED);
+    List<ShardHost> chosen = new ArrayList<>();
+    while (chosen.size() < code.shards() && !candidates.isEmpty()) {
+      chosen.add(ShardPlacement.choose(candidates, chosen, 0).orElseThrow());
+      candidates.remove(chosen.getLast());
+    }
+    return ShardConcentration.of(chosen);
+  }
+
+  /** Whether a complete stripe would be lost with a host, zone or site that it could survive. */
+  boolean isMisplaced(Stripe stripe) {
+    List<ShardHost> holders = holders(stripe);
+    return holders.stream().allMatch(RepairPlanner::takesShards)
+        && !isSafe(stripe.code(), holders, List.of());
+  }
+
   /**
    * Plans as many of the necessary replacements as there are OSDs for. Bad shards come before those
    * of a draining OSD.
    */
   Optional<Repair> repair(Stripe stripe) {
-    List<ShardHost> holders = new ArrayList<>(stripe.shards().stream().map(this::host).toList());
+    List<ShardHost> holders = new ArrayList<>(holders(stripe));
     Map<Integer, NodeId> targets = new TreeMap<>();
     List<Integer> leaving =
         IntStream.range(0, holders.size())
@@ -96,7 +187,16 @@ final class RepairPlanner {
             .sorted(Comparator.comparing(i -> holders.get(i).state() == ShardHost.State.LEAVING))
             .toList();
     for (int shard : leaving) {
-      choose(without(holders, shard), stripe.shardBytes(), stripe.shards().get(shard).file())
+      Stripe.Shard old = stripe.shards().get(shard);
+      List<ShardHost> others = without(holders, shard);
+      // A shard in any place is better than none, but the move of a good one can wait.
+      boolean isLost = !isOnline(old.osd()) || reader.faults().isBad(old);
+      choose(
+              others,
+              stripe.shardBytes(),
+              reader.faults().isMissing(old) ? List.of() : List.of(host(old)),
+              host -> isLost || isSafe(stripe.code(), with(others, host), holders),
+              old.file())
           .ifPresent(
               target -> {
                 holders.set(shard, target);
@@ -111,7 +211,7 @@ final class RepairPlanner {
    * better OSD exists.
    */
   Optional<Repair> spread(Stripe stripe) {
-    List<ShardHost> holders = stripe.shards().stream().map(this::host).toList();
+    List<ShardHost> holders = holders(stripe);
     if (holders.stream().anyMatch(host -> host.state() != ShardHost.State.UP)) {
       return Optional.empty();
     }
@@ -121,8 +221,14 @@ final class RepairPlanner {
       Optional<ShardHost> better =
           overlap == 0
               ? Optional.empty()
-              : choose(others, stripe.shardBytes(), stripe.shards().get(shard).file())
-                  .filter(host -> ShardPlacement.overlap(host, others) < overlap);
+              : choose(
+                  others,
+                  stripe.shardBytes(),
+                  List.of(),
+                  host ->
+                      ShardPlacement.overlap(host, others) < overlap
+                          && isSafe(stripe.code(), with(others, host), holders),
+                  stripe.shards().get(shard).file());
       if (better.isPresent()) {
         return Optional.of(new Repair(stripe, Map.of(shard, better.get().osd())));
       }
@@ -136,21 +242,34 @@ final class RepairPlanner {
     return others;
   }
 
-  private Optional<ShardHost> choose(List<ShardHost> holders, long shardBytes, long seed) {
+  private static List<ShardHost> with(List<ShardHost> holders, ShardHost added) {
+    return Stream.concat(holders.stream(), Stream.of(added)).toList();
+  }
+
+  /**
+   * Returns the best acceptable OSD with room. Only the best ones are asked for their space.
+   *
+   * @param replaced the OSDs on which the job deletes a shard
+   */
+  private Optional<ShardHost> choose(
+      List<ShardHost> holders,
+      long shardBytes,
+      List<ShardHost> replaced,
+      Predicate<ShardHost> isAcceptable,
+      long seed) {
     boolean isDistinct = reader.rules().contains(CodingSafetyRule.DISTINCT_OSDS);
-    List<ShardHost> candidates =
-        hosts.values().stream()
-            .filter(
-                host ->
-                    host.state() == ShardHost.State.UP
-                        && host.isEligible()
-                        && host.freeBytes() >= shardBytes
-                        && !(isDistinct && holders.contains(host)))
-            .toList();
-    return ShardPlacement.choose(
-            candidates.stream().filter(host -> !hasJustFailed.test(host.osd())).toList(),
-            holders,
-            seed)
-        .or(() -> ShardPlacement.choose(candidates, holders, seed));
+    List<ShardHost> candidates = new ArrayList<>(hosts.values());
+    candidates.removeIf(host -> !takesShards(host) || (isDistinct && holders.contains(host)));
+    Comparator<ShardHost> order =
+        Comparator.comparing((ShardHost host) -> hasJustFailed.test(host.osd()))
+            .thenComparing(ShardPlacement.bestFirst(holders, seed));
+    Predicate<ShardHost> hasRoom = host -> space.hasRoom(host, shardBytes, replaced.contains(host));
+    // The best one usually serves, which saves the sort.
+    return candidates.stream()
+        .min(order)
+        .filter(isAcceptable.and(hasRoom))
+        .or(
+            () ->
+                candidates.stream().filter(isAcceptable).sorted(order).filter(hasRoom).findFirst());
   }
 }

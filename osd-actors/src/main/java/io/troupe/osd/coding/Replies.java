@@ -4,8 +4,13 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Waits for other OSDs. */
 public final class Replies {
@@ -22,6 +27,24 @@ public final class Replies {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(String.valueOf(cause.getMessage()), cause);
     }
+  }
+
+  /** Waits like {@link #await}, but for a limited time. Returns whether the request has ended. */
+  static boolean endsWithin(CompletionStage<?> stage, Duration limit) {
+    CompletableFuture<?> reply = stage.toCompletableFuture();
+    if (!reply.isDone()) {
+      CallerRunsThread.whileWaitingForPeer(
+          () -> {
+            try {
+              reply.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+              // The caller takes the outcome from the stage.
+            } catch (InterruptedException e) {
+              Thread.currentThread().interrupt();
+            }
+          });
+    }
+    return reply.isDone();
   }
 
   /** Whether a request has failed with that error. */

@@ -3,7 +3,6 @@ package io.troupe.osd.coding;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -11,7 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class SegmentChanges {
   private final AtomicLong writtenBytes = new AtomicLong();
-  private final AtomicBoolean hasFreed = new AtomicBoolean();
+
+  /** The number of freed blocks by segment. Guarded by this. */
+  private final Map<Integer, Long> freedCounts = new HashMap<>();
 
   /** The freed blocks of the segments that are about to be coded. Guarded by this. */
   private final Map<Integer, BitSet> watched = new HashMap<>();
@@ -24,13 +25,17 @@ final class SegmentChanges {
     return writtenBytes.get();
   }
 
-  boolean hasFreed() {
-    return hasFreed.get();
+  /**
+   * Returns the number of freed blocks by segment. The last scan may have seen some of them as free
+   * already.
+   */
+  synchronized Map<Integer, Long> freedCounts() {
+    return new HashMap<>(freedCounts);
   }
 
   /** Must be called before the blocks become unreadable. */
   synchronized void freed(int segment, int firstBlock, int blocks) {
-    hasFreed.set(true);
+    freedCounts.merge(segment, (long) blocks, Long::sum);
     BitSet freed = watched.get(segment);
     if (freed != null) {
       freed.set(firstBlock, firstBlock + blocks);
@@ -40,7 +45,7 @@ final class SegmentChanges {
   /** Starts over, because a new scan begins. */
   synchronized void reset() {
     writtenBytes.set(0);
-    hasFreed.set(false);
+    freedCounts.clear();
     watched.clear();
   }
 

@@ -2,9 +2,11 @@ package io.troupe.osd.coding;
 
 import io.troupe.osd.store.ReferencedBlockIndex;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
@@ -16,7 +18,7 @@ import java.util.function.IntPredicate;
  */
 final class SegmentScan {
   /** 16 MiB of checksums, for 16 GiB of data. More segments take more passes. */
-  private static final int MAX_COLLECTED = 64;
+  static final int MAX_COLLECTED = 64;
 
   private static final int OBJECTS_PER_STEP = 1024;
 
@@ -24,6 +26,10 @@ final class SegmentScan {
   private final SegmentChanges changes;
   private final int below;
   private final IntPredicate isWanted;
+
+  /** The preferred segments that have not been seen yet. */
+  private final Set<Integer> awaited;
+
   private final Map<Integer, Integer> counts = new HashMap<>();
   private final NavigableMap<Integer, LiveBlocks> collected = new TreeMap<>();
   private byte[] next = new byte[0];
@@ -32,10 +38,16 @@ final class SegmentScan {
    * Prepares a pass.
    *
    * @param below no later commit refers to further blocks of the segments with lower numbers
-   * @param isWanted selects those of them whose blocks are collected
+   * @param preferred those of them whose blocks are collected in any case
+   * @param isWanted selects further ones
    */
   SegmentScan(
-      ReferencedBlockIndex index, SegmentChanges changes, int below, IntPredicate isWanted) {
+      ReferencedBlockIndex index,
+      SegmentChanges changes,
+      int below,
+      List<Integer> preferred,
+      IntPredicate isWanted) {
+    this.awaited = new HashSet<>(preferred);
     this.index = index;
     this.changes = changes;
     this.below = below;
@@ -67,8 +79,8 @@ final class SegmentScan {
     }
     if (counts.merge(segment, blocks, Integer::sum) == blocks
         && segment < below
-        && collected.size() < MAX_COLLECTED
-        && isWanted.test(segment)) {
+        && (awaited.remove(segment)
+            || (collected.size() + awaited.size() < MAX_COLLECTED && isWanted.test(segment)))) {
       changes.watch(segment);
       collected.put(segment, new LiveBlocks());
     }

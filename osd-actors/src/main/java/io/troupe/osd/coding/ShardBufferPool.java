@@ -28,6 +28,12 @@ public final class ShardBufferPool {
       return buffers;
     }
 
+    /** Leaves the buffers to the garbage collector, because a request may still write to them. */
+    void abandon() {
+      permits.release(buffers.size());
+      buffers.clear();
+    }
+
     @Override
     public void close() {
       buffers.forEach(free::addFirst);

@@ -3,7 +3,9 @@ package io.troupe.osd.coding;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -12,6 +14,9 @@ import java.util.concurrent.CompletionStage;
  * non-blocking.
  */
 public interface ShardClient {
+  /** The length of a file that its OSD has not measured. No shard is longer. */
+  int UNKNOWN_LENGTH = Integer.MAX_VALUE;
+
   /** The purpose of a read. */
   enum ReadMode {
     /** A client waits. The OSD uses its page cache. */
@@ -49,8 +54,16 @@ public interface ShardClient {
    */
   CompletionStage<Long> sync(Stripe.Shard shard);
 
-  /** Lists the numbers of the set's shard files on an OSD. */
-  CompletionStage<List<Integer>> list(NodeId osd);
+  /** Returns the lengths of the set's shard files on an OSD, by number. */
+  CompletionStage<Map<Integer, Integer>> list(NodeId osd);
+
+  /** Asks an OSD for its present space for shards, including its recovery reserve. */
+  CompletionStage<Long> freeBytes(NodeId osd);
+
+  /** Returns the time after which a client's read from this OSD is late. */
+  Duration lateAfter(NodeId osd);
+
+  SlowOsdTracker slowOsds();
 
   /** Deletes a file, if it exists. */
   CompletionStage<Void> delete(Stripe.Shard shard);

@@ -18,6 +18,11 @@ final class ShardFaults {
     missing.add(shard.file());
   }
 
+  /** Records a file that is too short. The rest of it is still read. */
+  void addTruncated(Stripe.Shard shard) {
+    corrupt.add(shard.file());
+  }
+
   /**
    * Records the bad shards of a read, and returns how many of them were not known. Of a damaged
    * stripe it records only those that another rebuild would improve.

@@ -6,10 +6,12 @@ import io.troupe.actors.id.NodeId;
  * An OSD as a place for shards.
  *
  * @param zone its failure domain; empty if that is its host
- * @param freeBytes the space that shards may take
+ * @param freeBytes the space that it has last reported, without its reserves
  * @param isEligible whether the set's placement policy allows shards here
  * @param process changes when the OSD restarts, after which it may have lost files
  * @param site where the OSD is among the sites of the set
+ * @param siteName its site, even if the set has no sites
+ * @param recoveryReserveBytes the size of its recovery reserve, which may be in use
  */
 public record ShardHost(
     NodeId osd,
@@ -19,7 +21,9 @@ public record ShardHost(
     long freeBytes,
     boolean isEligible,
     long process,
-    Site site) {
+    Site site,
+    String siteName,
+    long recoveryReserveBytes) {
   /**
    * One of the sites of a set.
    *
@@ -51,6 +55,7 @@ public record ShardHost(
 
   /** Stands for an OSD that the registry does not list. */
   static ShardHost unknown(NodeId osd) {
-    return new ShardHost(osd, State.GONE, osd.toString(), "", 0, false, 0, ShardHost.Site.ANY);
+    return new ShardHost(
+        osd, State.GONE, osd.toString(), "", 0, false, 0, ShardHost.Site.ANY, "", 0);
   }
 }

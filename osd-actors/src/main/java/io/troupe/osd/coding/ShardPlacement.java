@@ -29,12 +29,15 @@ final class ShardPlacement {
    */
   static Optional<ShardHost> choose(
       Collection<ShardHost> candidates, List<ShardHost> holders, long seed) {
-    return candidates.stream()
-        .min(
-            Comparator.comparing((ShardHost host) -> exceedsSite(host, holders))
-                .thenComparingInt(host -> exceedsSite(host, holders) ? 0 : host.site().rank())
-                .thenComparingInt(host -> overlap(host, holders))
-                .thenComparingDouble(host -> -score(host, seed)));
+    return candidates.stream().min(bestFirst(holders, seed));
+  }
+
+  /** Orders the candidates of {@link #choose}. */
+  static Comparator<ShardHost> bestFirst(List<ShardHost> holders, long seed) {
+    return Comparator.comparing((ShardHost host) -> exceedsSite(host, holders))
+        .thenComparingInt(host -> exceedsSite(host, holders) ? 0 : host.site().rank())
+        .thenComparingInt(host -> overlap(host, holders))
+        .thenComparingDouble(host -> -score(host, seed));
   }
 
   /** Measures how many failure domains an OSD shares with others; 0 if none. */
@@ -56,6 +59,6 @@ final class ShardPlacement {
     double uniform =
         new SplittableRandom(host.osd().uuid().getLeastSignificantBits() + 31 * seed)
             .nextDouble(Double.MIN_NORMAL, 1);
-    return RendezvousHashing.score((double) host.freeBytes(), uniform);
+    return RendezvousHashing.score((double) Math.max(1, host.freeBytes()), uniform);
   }
 }

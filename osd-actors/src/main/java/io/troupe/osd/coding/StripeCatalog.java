@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -174,18 +172,25 @@ final class StripeCatalog {
   }
 
   /**
-   * Records the OSD's missing files and deletes its garbage. Returns false if that has to be
-   * repeated.
+   * Records the OSD's missing and truncated files, and deletes its garbage. Returns false if that
+   * has to be repeated.
    */
   private boolean audit(NodeId osd) {
     try {
-      Set<Integer> found = new TreeSet<>(Replies.await(reader.client().list(osd)));
+      Map<Integer, Integer> found = new TreeMap<>(Replies.await(reader.client().list(osd)));
       for (Stripe stripe : stripes.values()) {
-        stripe.shards().stream()
-            .filter(shard -> shard.osd().equals(osd) && !found.remove(shard.file()))
-            .forEach(reader.faults()::addMissing);
+        for (Stripe.Shard shard : stripe.shards()) {
+          if (shard.osd().equals(osd)) {
+            Integer length = found.remove(shard.file());
+            if (length == null || length == 0) {
+              reader.faults().addMissing(shard);
+            } else if (length < stripe.shardBytes()) {
+              reader.faults().addTruncated(shard);
+            }
+          }
+        }
       }
-      for (int file : found) {
+      for (int file : found.keySet()) {
         if (file < reservedBelow || !reader.rules().contains(CodingSafetyRule.KEEP_NEWER_SHARDS)) {
           Replies.await(reader.client().delete(new Stripe.Shard(osd, file)));
         }

@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -20,14 +21,29 @@ record StripeReader(
     ShardBufferPool pool,
     ShardFaults faults,
     Set<CodingSafetyRule> rules) {
+  private enum DirectRead {
+    DONE,
+    LATE,
+    FAILED
+  }
+
   /**
    * Reads the data shards without verifying them, which the caller does with the index's checksums.
    */
   void read(StripeIndex.Loaded stripe, long offset, MemorySegment into) throws IOException {
     for (StripeContents.Piece piece : locate(stripe, offset, into)) {
       MemorySegment target = target(piece, offset, into);
-      if (!readDirectly(stripe.stripe(), piece, target)) {
-        readVerified(stripe, piece, target, 1 << piece.shard());
+      DirectRead direct = readDirectly(stripe.stripe(), piece, target, true);
+      try {
+        if (direct != DirectRead.DONE) {
+          readVerified(stripe, piece, target, (1 << piece.shard()) | slowShards(stripe.stripe()));
+        }
+      } catch (IOException e) {
+        // A slow shard may have good blocks in a chunk that cannot be reconstructed.
+        if (direct != DirectRead.LATE
+            || readDirectly(stripe.stripe(), piece, target, false) != DirectRead.DONE) {
+          throw e;
+        }
       }
     }
   }
@@ -69,25 +85,59 @@ record StripeReader(
     return client.isReachable(shard.osd()) && !faults.isBad(shard);
   }
 
-  private boolean readDirectly(Stripe stripe, StripeContents.Piece piece, MemorySegment target) {
+  /** Returns the shards on slow OSDs, as a bit set. */
+  private int slowShards(Stripe stripe) {
+    int shards = 0;
+    for (int i = 0; i < stripe.shards().size(); i++) {
+      shards |= client.slowOsds().isSuspect(stripe.shards().get(i).osd()) ? 1 << i : 0;
+    }
+    return shards;
+  }
+
+  /** If the other OSDs are slow too, a reconstruction would only add to their load. */
+  private boolean canBypass(Stripe stripe, Stripe.Shard shard) {
+    return stripe.shards().stream()
+            .filter(
+                other ->
+                    !other.equals(shard)
+                        && isUsable(other)
+                        && !client.slowOsds().isSuspect(other.osd()))
+            .count()
+        >= stripe.code().dataShards();
+  }
+
+  private DirectRead readDirectly(
+      Stripe stripe, StripeContents.Piece piece, MemorySegment target, boolean mayBypass) {
     Stripe.Shard shard = stripe.shards().get(piece.shard());
     // Most of a corrupt shard is good, even in chunks that cannot be reconstructed.
     if (!client.isReachable(shard.osd()) || faults.isMissing(shard)) {
-      return false;
+      return DirectRead.FAILED;
+    }
+    if (mayBypass && !client.slowOsds().tryRead(shard.osd()) && canBypass(stripe, shard)) {
+      return DirectRead.LATE;
     }
     // The caller's memory may be confined to its thread.
     try (ShardBufferPool.Lease lease = pool.take(1)) {
       for (int at = 0; at < piece.bytes(); at += Stripe.ROW) {
         MemorySegment buffer =
             lease.buffers().getFirst().asSlice(0, Math.min(Stripe.ROW, piece.bytes() - at));
-        Replies.await(
-            client.read(
-                shard, piece.offsetInShard() + at, buffer, ShardClient.ReadMode.FOREGROUND));
+        CompletionStage<Void> reply =
+            client.read(shard, piece.offsetInShard() + at, buffer, ShardClient.ReadMode.FOREGROUND);
+        if (Replies.endsWithin(reply, client.lateAfter(shard.osd()))) {
+          client.slowOsds().onTime(shard.osd());
+        } else {
+          client.slowOsds().onLate(shard.osd());
+          if (mayBypass && canBypass(stripe, shard)) {
+            lease.abandon();
+            return DirectRead.LATE;
+          }
+        }
+        Replies.await(reply);
         target.asSlice(at).copyFrom(buffer);
       }
-      return true;
+      return DirectRead.DONE;
     } catch (IOException e) {
-      return false; // the verified read finds the cause
+      return DirectRead.FAILED; // the verified read finds the cause
     }
   }
 

@@ -23,6 +23,9 @@ final class StripeScrubber {
    */
   private static final long DAMAGED_MILLIS = Duration.ofHours(1).toMillis();
 
+  /** A busy coder scrubs one row for so many that it codes. */
+  private static final int CODED_ROWS_PER_ROW = 8;
+
   private final StripeReader reader;
   private final StripeCatalog catalog;
   private final Duration interval;
@@ -30,6 +33,7 @@ final class StripeScrubber {
   private long offset;
   private boolean hasFoundDamage;
   private long dueAtMillis;
+  private long codedRows;
 
   /**
    * Creates a scrubber.
@@ -47,6 +51,35 @@ final class StripeScrubber {
    * due.
    */
   Optional<Duration> step(long nowMillis) throws IOException {
+    if (!selectStripe(nowMillis)) {
+      return Optional.empty();
+    }
+    if (nowMillis >= dueAtMillis || dueAtMillis - nowMillis > Duration.ofSeconds(1).toMillis()) {
+      verifyRow(current.orElseThrow(), nowMillis);
+    }
+    return Optional.of(Duration.ofMillis(dueAtMillis - nowMillis));
+  }
+
+  /** Earns the scrub a share of the work of a coder that is never idle. */
+  void onRowCoded() {
+    codedRows++;
+  }
+
+  /** Verifies one row if one is due and earned, and returns whether it did. */
+  boolean takeShare(long nowMillis) throws IOException {
+    if (codedRows < CODED_ROWS_PER_ROW) {
+      return false;
+    }
+    if (!selectStripe(nowMillis)) {
+      codedRows = 0;
+      return false;
+    }
+    codedRows -= CODED_ROWS_PER_ROW;
+    verifyRow(current.orElseThrow(), nowMillis);
+    return true;
+  }
+
+  private boolean selectStripe(long nowMillis) {
     // A stripe that has changed, or has lost a shard, begins again later.
     current =
         current.filter(
@@ -62,13 +95,7 @@ final class StripeScrubber {
               .min(Comparator.comparingLong(Stripe::verifiedAtMillis))
               .flatMap(s -> reader.index().load(s.segment()));
     }
-    if (current.isEmpty()) {
-      return Optional.empty();
-    }
-    if (nowMillis >= dueAtMillis || dueAtMillis - nowMillis > Duration.ofSeconds(1).toMillis()) {
-      verifyRow(current.get(), nowMillis);
-    }
-    return Optional.of(Duration.ofMillis(dueAtMillis - nowMillis));
+    return current.isPresent();
   }
 
   private boolean isDue(Stripe stripe, long nowMillis) {

@@ -3,11 +3,16 @@ package io.troupe.osd.coding;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.StripeHealth;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Adds up the stripes of a set for its {@link CodingStatus}. Not thread-safe. */
+/**
+ * Adds up the stripes of a set for its {@link CodingStatus} and {@link StripeHealth}. Not
+ * thread-safe.
+ */
 final class StripeTotals {
   private final RepairPlanner planner;
   private final Map<NodeId, Long> usage = new LinkedHashMap<>();
@@ -15,6 +20,7 @@ final class StripeTotals {
   private long degradedBytes;
   private long unreadableBytes;
   private int leastSpare;
+  private ShardConcentration worst = ShardConcentration.NONE;
 
   StripeTotals(ErasureCode code, RepairPlanner planner) {
     this.planner = planner;
@@ -30,6 +36,7 @@ final class StripeTotals {
     int spare = planner.spareShards(stripe);
     leastSpare = Math.min(leastSpare, spare);
     codedBytes += liveBytes;
+    worst = worst.max(ShardConcentration.of(planner.holders(stripe)));
     degradedBytes += spare < stripe.code().parityShards() ? liveBytes : 0;
     unreadableBytes += spare < 0 || stripe.isDamaged() ? liveBytes : 0;
     stripe.shards().forEach(shard -> usage.merge(shard.osd(), stripe.shardBytes(), Long::sum));
@@ -51,5 +58,15 @@ final class StripeTotals {
         openSegment,
         backlog.codedBelow(),
         blockedBy);
+  }
+
+  StripeHealth toHealth(List<NodeId> slowOsds) {
+    return new StripeHealth(
+        worst.onHost(),
+        worst.inZone(),
+        worst.bySite().entrySet().stream()
+            .map(e -> new StripeHealth.SiteShards(e.getKey(), e.getValue()))
+            .toList(),
+        slowOsds);
   }
 }

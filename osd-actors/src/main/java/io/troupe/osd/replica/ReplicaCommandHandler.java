@@ -148,8 +148,10 @@ final class ReplicaCommandHandler {
       case ReplicaCommand.Snapshots s ->
           disk.execute(() -> objects.versions().ofStore().execute(s.request()));
       case ReplicaCommand.TrimVersions t -> core.submit(ReplicaRequest.TrimVersions.of(t));
-      case ReplicaCommand.Coding c ->
-          refuse(c, Errno.EINVAL, "a request about coding was sent to a regular file");
+      case ReplicaCommand.Coding _,
+          ReplicaCommand.GetStripeHealth _,
+          ReplicaCommand.GetShardSpace _ ->
+          refuse(command, Errno.EINVAL, "a request about coding was sent to a regular file");
       case ReplicaCommand.FindSnapshotExtents f ->
           core.submit(
               new ReplicaRequest.FindSnapshotExtents(

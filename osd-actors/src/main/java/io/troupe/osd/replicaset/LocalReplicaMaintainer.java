@@ -89,7 +89,8 @@ public final class LocalReplicaMaintainer {
             id.set(),
             indexRecordStore,
             local,
-            new OsdDiskReserveGuard(local, limits.reserveBytes()),
+            new OsdDiskReserveGuard(
+                local, limits.reserveBytes(), OsdDiskReserveGuard.Purpose.RECOVERY),
             limits.objectsPerStep(),
             new MemberRole());
     this.recent = new RecentlyChangedObjects(limits.recentObjects());

@@ -14,6 +14,7 @@ import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.osd.replica.OsdSettings;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.DirectorySegmentDisk;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.group.ReplicationGroupHandle;
 import java.io.IOException;
@@ -230,7 +231,8 @@ final class LocalReplicaRegistry {
         blocking,
         reading,
         new SegmentCallbacks(segment.set(), copy),
-        settings.reserveBytes());
+        settings.reserveBytes(),
+        OsdDiskReserveGuard.Purpose.REPLICATION);
   }
 
   private final class SegmentCallbacks implements SegmentReplicaEntity.MemberCallbacks {

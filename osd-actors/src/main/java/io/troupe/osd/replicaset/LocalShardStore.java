@@ -6,6 +6,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.osd.store.BackgroundDataScrubber;
 import io.troupe.osd.store.DirectorySegmentDisk;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -68,8 +69,15 @@ final class LocalShardStore {
         disks.computeIfAbsent(
             shard.set(),
             set -> new LocalReplicaDisk(files, ThreadLocalRandom.current().nextLong()));
+    // Only the master knows whether a shard replaces another, so it applies the limit for new ones.
     return SegmentReplicaEntity.create(
-        disk, shard.shardFile(), blocking, reading, new Callbacks(), reserveBytes);
+        disk,
+        shard.shardFile(),
+        blocking,
+        reading,
+        new Callbacks(),
+        reserveBytes,
+        OsdDiskReserveGuard.Purpose.REPLACEMENT);
   }
 
   /** After this, nothing changes a directory that the next process may own. */

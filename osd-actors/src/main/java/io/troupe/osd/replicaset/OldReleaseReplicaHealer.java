@@ -52,7 +52,7 @@ final class OldReleaseReplicaHealer {
             master.id().set(),
             master.records(),
             disk,
-            new OsdDiskReserveGuard(disk, 0),
+            new OsdDiskReserveGuard(disk, 0, OsdDiskReserveGuard.Purpose.RECOVERY),
             master.stored().objectsPerStep(),
             new RepairSources());
     this.healer = new ReplicaHealer(disk, stored, RecentlyChangedObjects.none(), "");

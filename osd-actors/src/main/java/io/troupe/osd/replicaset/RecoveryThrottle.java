@@ -142,6 +142,11 @@ public final class RecoveryThrottle {
         MAX_CHARGED_NANOS);
   }
 
+  /** Applies only the rate limit, because the clients need the space that coding frees. */
+  Duration pauseAfterUrgentCoding(long bytes, long startedAt, long now) {
+    return pause(bytes, startedAt, now, false, 0);
+  }
+
   private synchronized Duration pause(
       long bytes, long startedAt, long now, boolean yields, long maxChargedNanos) {
     freeAt = (freeAt - startedAt > 0 ? freeAt : startedAt) + (long) (1e9 * bytes / bytesPerSecond);

@@ -21,6 +21,7 @@ import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.osd.coding.CodedDisk;
 import io.troupe.osd.coding.ShardBufferPool;
+import io.troupe.osd.coding.SlowOsdTracker;
 import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replica.OsdSettings;
@@ -53,6 +54,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -103,6 +105,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private final LocalReplicaRegistry members;
   private final RecoveryThrottle pace;
   private final ShardBufferPool shardBuffers = new ShardBufferPool();
+  private final SlowOsdTracker slowOsds = new SlowOsdTracker(System::nanoTime);
 
   private final Map<Integer, ReplicationGroupHandle> groups = new ConcurrentHashMap<>();
 
@@ -210,15 +213,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     return Behaviors.receiveMessage(
         command -> {
           if (command instanceof ReplicaCommand.Coding c) {
-            c.replyTo()
-                .tell(
-                    serving(set)
-                        .map(master -> master.coding(c.codeBelow()))
-                        .orElseGet(
-                            () ->
-                                Result.failed(
-                                    Errno.EREMCHG,
-                                    "this OSD is not the active master of replica set " + set)));
+            c.replyTo().tell(askCoder(set, coder -> coder.request(c.codeBelow())));
+          } else if (command instanceof ReplicaCommand.GetStripeHealth g) {
+            g.replyTo().tell(askCoder(set, SetCoder::stripeHealth));
           } else {
             ReplicaEntity.refuse(
                 command, Errno.EINVAL, "a request for a file was sent to a replica set itself");
@@ -227,11 +224,20 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
         });
   }
 
+  private <T> Result<T> askCoder(int set, Function<SetCoder, Result<T>> request) {
+    return serving(set)
+        .map(master -> master.askCoder(request))
+        .orElseGet(
+            () ->
+                Result.failed(
+                    Errno.EREMCHG, "this OSD is not the active master of replica set " + set));
+  }
+
   /** Returns the status of the coded sets that this node serves, by set. */
   public Map<Integer, CodingStatus> codingStatus() {
     Map<Integer, CodingStatus> all = new TreeMap<>();
     for (int set : served.keySet()) {
-      if (serving(set).map(master -> master.coding(0)).orElse(null)
+      if (askCoder(set, coder -> coder.request(0))
           instanceof Result.Ok<CodingStatus>(CodingStatus status)) {
         all.put(set, status);
       }
@@ -452,12 +458,23 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     }
   }
 
+  private long smallestDiskBytes(int set) {
+    var view = dirViewCache.view();
+    return view.set(set).stream()
+        .flatMap(s -> s.keepers().keepers().stream())
+        .flatMap(member -> view.service(member).stream())
+        .mapToLong(s -> s.record().capacityBytes())
+        .filter(bytes -> bytes > 0)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
   private void serve(int set, ReplicationGroupHandle group) {
     StreamPeerSegmentClient peers =
         new StreamPeerSegmentClient(set, group, dirViewCache, entities, streams);
     long segmentBytes =
         ReplicaSet.codeOf(set).isPresent()
-            ? Math.min(settings.segmentBytes(), CodedDisk.MAX_SEGMENT_BYTES)
+            ? Math.min(settings.segmentBytes(), CodedDisk.maxSegmentBytes(smallestDiskBytes(set)))
             : settings.segmentBytes();
     try {
       ReplicaSetMaster serving =
@@ -481,7 +498,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               scrubber,
               new SetCoder.Environment(
                   settings,
-                  new StreamShardClient(set, peers, dirViewCache, entities, placement),
+                  new StreamShardClient(set, peers, dirViewCache, entities, placement, slowOsds),
                   shardBuffers,
                   pace));
       serving.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));

@@ -42,6 +42,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -285,15 +286,15 @@ final class ReplicaSetMaster {
   }
 
   private long copiedBytes() {
-    return coder.isPresent() && coding(0) instanceof Result.Ok<CodingStatus>(CodingStatus status)
+    return coder.isPresent()
+            && coder.get().request(0) instanceof Result.Ok<CodingStatus>(CodingStatus status)
         ? status.waitingBytes()
         : store.allocations().bytes();
   }
 
-  /** Answers a {@link ReplicaCommand.Coding}. */
-  Result<CodingStatus> coding(int codeBelow) {
+  <T> Result<T> askCoder(Function<SetCoder, Result<T>> request) {
     return coder
-        .map(c -> c.request(codeBelow))
+        .map(request)
         .orElseGet(
             () -> Result.failed(Errno.EINVAL, "replica set " + set + " has no erasure code"));
   }

@@ -297,7 +297,12 @@ public final class ReplicatedDisk implements SegmentDisk {
 
   @Override
   public long freeBytes() throws IOException {
-    return Math.min(local.freeBytes(), replicaSetClient.freeBytes());
+    return local.freeBytes();
+  }
+
+  @Override
+  public long peerFreeBytes() {
+    return replicaSetClient.freeBytes();
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
+import io.troupe.osd.coding.ShardClient;
 import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.replica.ThreadLocalReadBuffer;
@@ -48,6 +49,9 @@ final class SegmentReplicaEntity {
   static final int CONTROL_SEGMENT = 0;
 
   private static final int MAX_SEGMENTS_PER_REPLY = 4096;
+
+  /** Each length may take a seek. */
+  private static final int MAX_LENGTHS_PER_REPLY = 256;
 
   /** Limits dirty pages, whose eventual write-out delays every sync on the same disk. */
   private static final long WRITE_OUT_BYTES = 4 << 20;
@@ -137,11 +141,12 @@ final class SegmentReplicaEntity {
       Executor syncing,
       Executor reading,
       MemberCallbacks memberCallbacks,
-      long reserveBytes) {
+      long reserveBytes,
+      OsdDiskReserveGuard.Purpose purpose) {
     return Behaviors.setup(
         context -> {
           try {
-            OsdDiskReserveGuard space = new OsdDiskReserveGuard(disk, reserveBytes);
+            OsdDiskReserveGuard space = new OsdDiskReserveGuard(disk, reserveBytes, purpose);
             SegmentFileHandle file = disk.has(id) ? disk.open(id) : null;
             SegmentReplicaEntity entity =
                 new SegmentReplicaEntity(
@@ -207,6 +212,7 @@ final class SegmentReplicaEntity {
         forced(failure);
         return stopping && syncs.isEmpty() ? Behaviors.stopped() : Behaviors.same();
       }
+      case ReplicaCommand.GetShardSpace g -> g.replyTo().tell(freeBytes());
       case ReplicaCommand.Free f -> free(f);
       case ReplicaCommand.CheckCopy c ->
           syncing.execute(() -> c.replyTo().tell(memberCallbacks.check(c)));
@@ -223,7 +229,7 @@ final class SegmentReplicaEntity {
       case ReplicaCommand.DeleteFiles d -> refuse(d);
       case ReplicaCommand.Describe d -> refuse(d);
       case ReplicaCommand.FindExtents f when id == CONTROL_SEGMENT ->
-          f.replyTo().tell(segments(f.fromObject()));
+          f.replyTo().tell(segments(f.fromObject(), f.checks()));
       case ReplicaCommand.FindExtents f -> refuse(f);
       case ReplicaCommand.Move m -> refuse(m);
       case ReplicaCommand.Receive r -> refuse(r);
@@ -236,6 +242,7 @@ final class SegmentReplicaEntity {
           ReplicaCommand.TrimVersions _,
           ReplicaCommand.FindSnapshotExtents _,
           ReplicaCommand.RuleOutTruncate _,
+          ReplicaCommand.GetStripeHealth _,
           ReplicaCommand.Coding _ ->
           refuse(command);
     }
@@ -283,22 +290,46 @@ final class SegmentReplicaEntity {
     }
   }
 
-  /** Lists the segments as objects of one block each, for a master of an older release. */
-  private Result<ReplicaExtents> segments(long from) {
+  private Result<Long> freeBytes() {
+    try {
+      return Result.ok(space.freeBytes());
+    } catch (IOException e) {
+      return Result.failed(ObjectStoreException.errnoOf(e), String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** One file that cannot be opened must not fail the list, nor count as empty. */
+  private int length(int segment) {
+    try (SegmentFileHandle opened = disk.open(segment)) {
+      return (int) Math.min(opened.sizeBytes(), Integer.MAX_VALUE);
+    } catch (IOException e) {
+      return ShardClient.UNKNOWN_LENGTH;
+    }
+  }
+
+  /** Lists the segments as objects: with their lengths, or of one block each. */
+  private Result<ReplicaExtents> segments(long from, boolean withLengths) {
+    int limit = withLengths ? MAX_LENGTHS_PER_REPLY : MAX_SEGMENTS_PER_REPLY;
     try {
       List<ReplicaExtents.Extent> found =
           disk.list().stream()
               .filter(s -> s != CONTROL_SEGMENT && s >= from)
               .sorted()
-              .limit(MAX_SEGMENTS_PER_REPLY)
-              .map(s -> new ReplicaExtents.Extent(s, 0, ReplicatedSegmentFile.BLOCK))
+              .limit(limit)
+              .map(
+                  s ->
+                      new ReplicaExtents.Extent(
+                          s, 0, withLengths ? length(s) : ReplicatedSegmentFile.BLOCK))
               .toList();
       return Result.ok(
           new ReplicaExtents(
               found,
-              found.size() < MAX_SEGMENTS_PER_REPLY
-                  ? Long.MAX_VALUE
-                  : found.getLast().object() + 1));
+              found.size() < limit ? Long.MAX_VALUE : found.getLast().object() + 1,
+              withLengths,
+              0,
+              0,
+              0,
+              0));
     } catch (IOException e) {
       return Result.failed(ObjectStoreException.errnoOf(e), String.valueOf(e.getMessage()));
     }

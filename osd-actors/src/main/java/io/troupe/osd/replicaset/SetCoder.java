@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.osd.coding.CodedDisk;
 import io.troupe.osd.coding.CodingSafetyRule;
@@ -23,6 +24,7 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -115,7 +117,11 @@ final class SetCoder {
       // An idle coder asks too, so that the throttle has a recent sample of the clients' activity
       // when a job starts.
       Duration throttled =
-          environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
+          started.isShortOfSpace()
+              ? environment
+                  .pace()
+                  .pauseAfterUrgentCoding(step.bytes(), startedAt, System.nanoTime())
+              : environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
       return step.bytes() == 0 ? step.pause() : throttled;
     } catch (IOException
         | RuntimeException
@@ -133,8 +139,16 @@ final class SetCoder {
     if (coder.map(c -> c.codeBelow(codeBelow)).orElse(false)) {
       wakeups.release();
     }
+    return published(ErasureCoder::status);
+  }
+
+  Result<StripeHealth> stripeHealth() {
+    return published(ErasureCoder::stripeHealth);
+  }
+
+  private <T> Result<T> published(Function<ErasureCoder, Optional<T>> report) {
     return coder
-        .flatMap(ErasureCoder::status)
+        .flatMap(report)
         .map(Result::ok)
         .orElseGet(
             () ->

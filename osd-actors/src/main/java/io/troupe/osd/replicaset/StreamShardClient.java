@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
@@ -18,15 +19,18 @@ import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.osd.coding.ShardClient;
 import io.troupe.osd.coding.ShardHost;
+import io.troupe.osd.coding.SlowOsdTracker;
 import io.troupe.osd.coding.Stripe;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.PlacementWeights;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -36,10 +40,11 @@ record StreamShardClient(
     StreamPeerSegmentClient segments,
     ClusterViewCache dirViewCache,
     Entities entities,
-    PlacementEvaluator placement)
+    PlacementEvaluator placement,
+    SlowOsdTracker slowOsds)
     implements ShardClient {
-  /** An OSD with less than this fraction of its capacity free gets no shards. */
-  private static final int MIN_FREE_DIVISOR = 50;
+  /** Twenty seeks, and less than the time after which a client gives up a redirect. */
+  private static final Duration LATE_READ = Duration.ofMillis(200);
 
   /** Short, because the coder waits meanwhile. */
   private static final Duration LIST_TIMEOUT = Duration.ofSeconds(2);
@@ -52,7 +57,7 @@ record StreamShardClient(
     SiteList sites = policies.sitesOf(ReplicaSet.log(set));
     return view.services().stream()
         .filter(s -> s.record().has(Role.OSD) || s.record().isGivenUp())
-        .map(s -> host(s, weights, site(sites, policies.siteOf(s.record().node()))))
+        .map(s -> host(s, weights, sites, policies.siteOf(s.record().node())))
         .toList();
   }
 
@@ -64,18 +69,22 @@ record StreamShardClient(
             sites.share(name, ReplicaSet.codeOf(set).map(ErasureCode::shards).orElse(0)));
   }
 
-  private static ShardHost host(
-      RegisteredNode status, PlacementWeights weights, ShardHost.Site site) {
+  private ShardHost host(
+      RegisteredNode status, PlacementWeights weights, SiteList sites, String siteName) {
     NodeRegistration osd = status.record();
     return new ShardHost(
         osd.node(),
         state(status, weights),
         osd.host(),
         osd.zone(),
-        osd.freeBytes() - osd.capacityBytes() / MIN_FREE_DIVISOR,
+        osd.freeBytes(),
         weights.allows(osd.node()),
         osd.stream().hashCode(),
-        site);
+        site(sites, siteName),
+        siteName,
+        ClusterFeature.SHARD_REPORTS.isEnabled(dirViewCache.view())
+            ? OsdDiskReserveGuard.recoveryReserveBytes(osd.capacityBytes())
+            : 0);
   }
 
   private static ShardHost.State state(RegisteredNode status, PlacementWeights weights) {
@@ -132,22 +141,28 @@ record StreamShardClient(
   }
 
   @Override
-  public CompletionStage<List<Integer>> list(NodeId osd) {
-    return listFrom(osd, 0, new ArrayList<>());
+  public CompletionStage<Map<Integer, Integer>> list(NodeId osd) {
+    return listFrom(osd, 0, new HashMap<>());
   }
 
-  private CompletionStage<List<Integer>> listFrom(NodeId osd, long first, List<Integer> found) {
+  private CompletionStage<Map<Integer, Integer>> listFrom(
+      NodeId osd, long first, Map<Integer, Integer> found) {
     CompletionStage<Result<ReplicaExtents>> reply =
         entities.ask(
             OsdId.of(osd),
             file(SegmentReplicaEntity.CONTROL_SEGMENT),
-            r -> new ReplicaCommand.FindExtents(first, r, false),
+            r -> new ReplicaCommand.FindExtents(first, r, true),
             LIST_TIMEOUT);
     return reply
         .thenApply(Result::orThrow)
         .thenCompose(
             page -> {
-              page.extents().forEach(extent -> found.add((int) extent.object()));
+              page.extents()
+                  .forEach(
+                      extent ->
+                          found.put(
+                              (int) extent.object(),
+                              page.checked() ? extent.lengthBytes() : UNKNOWN_LENGTH));
               return page.nextObject() == Long.MAX_VALUE
                   ? CompletableFuture.completedFuture(found)
                   : listFrom(osd, page.nextObject(), found);
@@ -163,5 +178,21 @@ record StreamShardClient(
             ReplicaCommand.Delete::new,
             StreamPeerSegmentClient.SYNC_TIMEOUT);
     return reply.thenAccept(Result::orThrow);
+  }
+
+  @Override
+  public CompletionStage<Long> freeBytes(NodeId osd) {
+    CompletionStage<Result<Long>> reply =
+        entities.ask(
+            OsdId.of(osd),
+            file(SegmentReplicaEntity.CONTROL_SEGMENT),
+            ReplicaCommand.GetShardSpace::new,
+            LIST_TIMEOUT);
+    return reply.thenApply(Result::orThrow);
+  }
+
+  @Override
+  public Duration lateAfter(NodeId osd) {
+    return dirViewCache.distanceTo(List.of(osd)).extend(LATE_READ, 4);
   }
 }

@@ -43,6 +43,11 @@ public final class BlockAllocationTracker {
     return segmentAllocator.end();
   }
 
+  /** Returns the space that is left for allocations. */
+  public long freeBytes() throws IOException {
+    return segmentAllocator.freeBytes();
+  }
+
   /** Makes further allocations go to a new segment. */
   public void sealSegment() throws IOException {
     try {

@@ -334,14 +334,19 @@ public final class FileDataHandle {
   /**
    * Writes a range, which becomes durable with the next {@link #sync}.
    *
-   * @throws ObjectStoreException ENOSPC, which leaves the range unchanged; or EIO, which leaves old
-   *     or new bytes
+   * @throws ObjectStoreException ENOSPC, or EBUSY while space is being freed, which leave the range
+   *     unchanged; or EIO, which leaves old or new bytes
    */
   public void write(long object, int offset, MemorySegment data) throws ObjectStoreException {
     if (data.byteSize() > 0) {
       pin();
       try {
         writer.write(object, offset, data);
+      } catch (ObjectStoreException e) {
+        throw e.errno() == Errno.ENOSPC && store.space().expectsSpace(System.nanoTime())
+            ? new ObjectStoreException(
+                Errno.EBUSY, "the OSD's disk is full until more data is coded", e)
+            : e;
       } finally {
         unpinIfClean();
       }

@@ -123,7 +123,8 @@ public final class ObjectStore implements AutoCloseable {
     ReferencedBlockIndex blocks = new ReferencedBlockIndex(indexRecordStore);
     Optional<ReplicaHealingCheckpoint> inherited =
         objectStoreIdentity.needsFileScan() ? Optional.empty() : blocks.checkpoint();
-    this.space = new OsdDiskReserveGuard(disk, sizes.maxReserveBytes());
+    this.space =
+        new OsdDiskReserveGuard(disk, sizes.maxReserveBytes(), OsdDiskReserveGuard.Purpose.CLIENT);
     this.segmentAllocator =
         new SegmentBlockAllocator(disk, objectStoreIdentity, sizes, space, background);
     this.groupCommitter =

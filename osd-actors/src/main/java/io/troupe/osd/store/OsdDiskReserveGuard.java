@@ -2,14 +2,49 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.errors.Errno;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.OptionalLong;
 
 /**
  * Refuses data writes that would use the disk's reserve, which is kept for index commits, truncates
  * and deletes. It queries the free space rarely, and subtracts the bytes claimed in between.
+ *
+ * <p>Above that reserve lies the recovery reserve, so that clients are refused before the work that
+ * restores redundancy or frees space.
  */
 public final class OsdDiskReserveGuard {
   private static final long REFRESH_NANOS = 100_000_000;
   private static final long REFRESH_BYTES = 16L << 20;
+
+  /** Four segments of the default size. */
+  private static final long MAX_RECOVERY_RESERVE_BYTES = 1L << 30;
+
+  private static final int RECOVERY_RESERVE_DIVISOR = 32;
+
+  /** Well below the time for which a client repeats a request. */
+  private static final long MAX_WAIT_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** The purposes of writes, in the order in which a filling disk refuses them. */
+  public enum Purpose {
+    CLIENT(4),
+    /** Copies of writes that a master has accepted, by an older report of this disk's space. */
+    REPLICATION(2),
+    /** Backfill, repair and new shards. */
+    RECOVERY(1),
+    /** A shard that replaces one on the same disk, so that the space returns at once. */
+    REPLACEMENT(0);
+
+    private final int keptQuarters;
+
+    Purpose(int keptQuarters) {
+      this.keptQuarters = keptQuarters;
+    }
+
+    /** Returns the part of a recovery reserve that such writes leave free. */
+    public long keptBytes(long recoveryReserveBytes) {
+      return recoveryReserveBytes / 4 * keptQuarters;
+    }
+  }
 
   private final SegmentDisk disk;
   private final long reserveBytes;
@@ -18,14 +53,29 @@ public final class OsdDiskReserveGuard {
   private long refreshedAt;
   private boolean known;
 
+  /** When {@link #expectsSpace} was first asked after the last granted claim. */
+  private OptionalLong waitingSince = OptionalLong.empty();
+
   /**
    * Creates the guard of a disk.
    *
-   * @param maxReserveBytes the reserve, which is capped at a sixth of the disk
+   * @param maxReserveBytes the reserve, which is capped at a sixth of the disk. With 0 there is no
+   *     recovery reserve either
    */
-  public OsdDiskReserveGuard(SegmentDisk disk, long maxReserveBytes) throws IOException {
+  public OsdDiskReserveGuard(SegmentDisk disk, long maxReserveBytes, Purpose purpose)
+      throws IOException {
     this.disk = disk;
-    this.reserveBytes = Math.min(maxReserveBytes, disk.totalBytes() / 6);
+    long capacity = disk.totalBytes();
+    this.reserveBytes =
+        maxReserveBytes == 0
+            ? 0
+            : Math.min(maxReserveBytes, capacity / 6)
+                + purpose.keptBytes(recoveryReserveBytes(capacity));
+  }
+
+  /** Returns the size of the recovery reserve of a disk. */
+  public static long recoveryReserveBytes(long capacityBytes) {
+    return Math.min(MAX_RECOVERY_RESERVE_BYTES, capacityBytes / RECOVERY_RESERVE_DIVISOR);
   }
 
   /**
@@ -38,9 +88,9 @@ public final class OsdDiskReserveGuard {
     if (!known
         || now - refreshedAt > REFRESH_NANOS
         || claimed > REFRESH_BYTES
-        || free - claimed - bytes < reserveBytes) {
+        || free - claimed < bytes) {
       try {
-        free = disk.freeBytes();
+        free = freeBytes();
       } catch (IOException e) {
         throw new ObjectStoreException(
             Errno.EIO, "cannot determine the free space: " + e.getMessage(), e);
@@ -49,10 +99,21 @@ public final class OsdDiskReserveGuard {
       refreshedAt = now;
       known = true;
     }
-    if (free - claimed - bytes < reserveBytes) {
+    if (free - claimed < bytes) {
       throw new ObjectStoreException(Errno.ENOSPC, "the OSD's disk is full");
     }
     claimed += bytes;
+    waitingSince = OptionalLong.empty();
+  }
+
+  /** Whether a refused writer should try again, because background work is freeing space. */
+  synchronized boolean expectsSpace(long nowNanos) {
+    if (!disk.isFreeingSpace()) {
+      waitingSince = OptionalLong.empty();
+      return false;
+    }
+    waitingSince = OptionalLong.of(waitingSince.orElse(nowNanos));
+    return nowNanos - waitingSince.getAsLong() < MAX_WAIT_NANOS;
   }
 
   synchronized void changed() {
@@ -64,7 +125,7 @@ public final class OsdDiskReserveGuard {
   }
 
   /** Returns the space that is still available for data. */
-  long freeBytes() throws IOException {
-    return Math.max(0, disk.freeBytes() - reserveBytes);
+  public long freeBytes() throws IOException {
+    return Math.max(0, Math.min(disk.freeBytes() - reserveBytes, disk.peerFreeBytes()));
   }
 }

@@ -173,6 +173,10 @@ final class SegmentBlockAllocator implements AutoCloseable {
     return s;
   }
 
+  long freeBytes() throws IOException {
+    return space.freeBytes();
+  }
+
   /** Allocates as many of the wanted blocks as fit contiguously, at least one. */
   synchronized Extent allocate(int wanted) throws ObjectStoreException {
     space.claim((long) wanted * BlockMap.BLOCK_BYTES);

@@ -99,5 +99,18 @@ public interface SegmentDisk {
 
   long freeBytes() throws IOException;
 
+  /**
+   * Returns the space that the fullest other replica offers to clients, which excludes its
+   * reserves.
+   */
+  default long peerFreeBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  /** Whether space is short, and background work is about to free some. */
+  default boolean isFreeingSpace() {
+    return false;
+  }
+
   long totalBytes() throws IOException;
 }

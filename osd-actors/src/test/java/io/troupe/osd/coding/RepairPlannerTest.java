@@ -3,6 +3,7 @@ package io.troupe.osd.coding;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.osd.store.SimShardClient;
 import io.troupe.osd.store.SimShardOsd;
@@ -10,9 +11,12 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RepairPlannerTest {
   private static final ErasureCode CODE = new ErasureCode(2, 1);
@@ -27,7 +31,7 @@ class RepairPlannerTest {
           EnumSet.allOf(CodingSafetyRule.class));
 
   private RepairPlanner planner() {
-    return new RepairPlanner(cluster.hosts(), reader, osd -> false);
+    return new RepairPlanner(cluster.hosts(), reader, new ShardSpace(cluster), osd -> false);
   }
 
   private SimShardOsd osd(int number) {
@@ -49,7 +53,11 @@ class RepairPlannerTest {
     return IntStream.range(0, 1_000)
         .mapToObj(
             seed ->
-                planner().place(code, Stripe.BLOCK, seed).orElseThrow().values().stream()
+                planner()
+                    .place(code, Stripe.BLOCK, Optional.empty(), seed)
+                    .orElseThrow()
+                    .values()
+                    .stream()
                     .map(cluster::osd)
                     .toList());
   }
@@ -85,17 +93,20 @@ class RepairPlannerTest {
     osd(0).state = ShardHost.State.LEAVING;
     osd(1).state = ShardHost.State.AWAY;
 
-    assertThat(planner().place(new ErasureCode(3, 1), Stripe.BLOCK, 1)).isPresent();
-    assertThat(planner().place(new ErasureCode(4, 1), Stripe.BLOCK, 1)).isEmpty();
+    assertThat(planner().place(new ErasureCode(3, 1), Stripe.BLOCK, Optional.empty(), 1))
+        .isPresent();
+    assertThat(planner().place(new ErasureCode(4, 1), Stripe.BLOCK, Optional.empty(), 1)).isEmpty();
   }
 
   @Test
   void usesAnOsdThatHasJustFailedOnlyIfItMust() {
-    RepairPlanner planner = new RepairPlanner(cluster.hosts(), reader, osd(0).id::equals);
+    RepairPlanner planner =
+        new RepairPlanner(cluster.hosts(), reader, new ShardSpace(cluster), osd(0).id::equals);
 
-    assertThat(planner.place(new ErasureCode(4, 1), Stripe.BLOCK, 1).orElseThrow())
+    assertThat(
+            planner.place(new ErasureCode(4, 1), Stripe.BLOCK, Optional.empty(), 1).orElseThrow())
         .doesNotContainValue(osd(0).id);
-    assertThat(planner.place(new ErasureCode(4, 2), Stripe.BLOCK, 1)).isPresent();
+    assertThat(planner.place(new ErasureCode(4, 2), Stripe.BLOCK, Optional.empty(), 1)).isPresent();
   }
 
   @Test
@@ -127,5 +138,81 @@ class RepairPlannerTest {
     assertThat(planner().spread(stripeOn(0, 1, 2)).orElseThrow().targets().values())
         .containsExactly(osd(5).id);
     assertThat(planner().spread(stripeOn(0, 1, 5))).isEmpty();
+  }
+
+  /** OSDs 0 to 3 share a domain, and OSDs 4 and 5 have one each. */
+  private void useDomains(String kind) {
+    for (int i = 0; i < 6; i++) {
+      int domain = Math.max(0, i - 3);
+      switch (kind) {
+        case "host" -> osd(i).host = kind + domain;
+        case "zone" -> osd(i).zone = kind + domain;
+        default -> {
+          osd(i).siteName = kind + domain;
+          osd(i).site = new ShardHost.Site(domain, 1);
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"host", "zone", "site"})
+  void keepsTheCopiesWhileANeededDomainIsFullOrOffline(String kind) {
+    useDomains(kind);
+    assertThat(planner().place(CODE, Stripe.BLOCK, Optional.empty(), 1)).isPresent();
+
+    osd(5).disk().setFreeBytes(0);
+    assertThat(planner().place(CODE, Stripe.BLOCK, Optional.empty(), 1)).isEmpty();
+    assertThat(planner().isMisplaced(stripeOn(0, 1, 4))).isTrue();
+    assertThat(planner().place(CODE, Stripe.BLOCK, Optional.of(stripeOn(0, 1, 4)), 1))
+        .as("no worse than before")
+        .isPresent();
+
+    osd(5).state = ShardHost.State.GONE;
+    assertThat(planner().place(CODE, Stripe.BLOCK, Optional.empty(), 1)).isEmpty();
+
+    osd(5).state = ShardHost.State.REMOVED;
+    assertThat(planner().place(CODE, Stripe.BLOCK, Optional.empty(), 1)).isPresent();
+  }
+
+  @Test
+  void onlyALostShardMovesToAnUnsafeHost() {
+    useDomains("host");
+    osd(3).host = osd(5).host;
+    osd(3).disk().setFreeBytes(0);
+
+    osd(5).state = ShardHost.State.LEAVING;
+    assertThat(planner().repair(stripeOn(0, 4, 5))).isEmpty();
+
+    osd(5).state = ShardHost.State.GONE;
+    assertThat(planner().repair(stripeOn(0, 4, 5))).isPresent();
+  }
+
+  @Test
+  void waitsForAnOfflineSiteUntilItIsDecommissioned() {
+    useDomains("site");
+    osd(1).state = ShardHost.State.GONE;
+    osd(5).state = ShardHost.State.GONE;
+
+    assertThat(planner().needsRepair(stripeOn(0, 4, 5))).isFalse();
+    assertThat(planner().awaitedSite(stripeOn(0, 4, 5))).contains("site2");
+    assertThat(planner().repair(stripeOn(1, 4, 5)).orElseThrow().targets()).containsOnlyKeys(0);
+
+    osd(5).state = ShardHost.State.REMOVED;
+    assertThat(planner().needsRepair(stripeOn(0, 4, 5))).isTrue();
+  }
+
+  @Test
+  void aWellPlacedStripeDoesNotHideAnother() {
+    List.of("host", "zone", "site").forEach(this::useDomains);
+    StripeTotals totals = new StripeTotals(CODE, planner());
+
+    totals.add(stripeOn(0, 1, 4), 1);
+    totals.add(stripeOn(0, 4, 5), 1);
+
+    StripeHealth health = totals.toHealth(List.of());
+    assertThat(List.of(health.mostOnHost(), health.mostInZone(), health.mostInSite("site0")))
+        .containsOnly(2);
+    assertThat(health.mostInSite("site1")).isEqualTo(1);
   }
 }

@@ -21,7 +21,9 @@ final class ShardSitesTest {
         1_000,
         true,
         0,
-        site);
+        site,
+        "",
+        0);
   }
 
   @Test

@@ -74,7 +74,9 @@ class StripeCatalogTest {
             hung.freeBytes(),
             true,
             hung.process() + 1,
-            ShardHost.Site.ANY);
+            ShardHost.Site.ANY,
+            "",
+            0);
     cluster.osds().getFirst().state = ShardHost.State.AWAY;
     for (long now = 0; now < 100_000; now += 1_000) {
       boolean unused = catalog.auditNext(List.of(hung), now);

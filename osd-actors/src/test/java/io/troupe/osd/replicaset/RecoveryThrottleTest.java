@@ -78,5 +78,6 @@ final class RecoveryThrottleTest {
 
     served.set(100);
     assertThat(pace.pauseAfterCoding(2 * MIB, 3 * SECOND, 3 * SECOND + 10 * MILLI)).hasMillis(30);
+    assertThat(pace.pauseAfterUrgentCoding(MIB, 3 * SECOND, 3 * SECOND + 50 * MILLI)).isZero();
   }
 }

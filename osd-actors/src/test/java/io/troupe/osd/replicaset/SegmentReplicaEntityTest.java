@@ -9,6 +9,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaScrubResult;
 import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectRequest;
@@ -16,6 +17,7 @@ import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.osd.replica.ObjectRequestWithPayload;
 import io.troupe.osd.replica.ReplicaEntity;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.osd.store.SimSegmentDisk;
 import io.troupe.transport.ObjectResponder;
 import java.io.IOException;
@@ -82,7 +84,8 @@ final class SegmentReplicaEntityTest {
                 return Result.ok(ReplicaScrubResult.NONE);
               }
             },
-            RESERVE));
+            RESERVE,
+            OsdDiskReserveGuard.Purpose.REPLICATION));
   }
 
   @AfterEach
@@ -301,5 +304,21 @@ final class SegmentReplicaEntityTest {
         .failsWithin(TIMEOUT)
         .withThrowableThat()
         .withMessageContaining("ENOSPC");
+  }
+
+  @Test
+  void listsTheLengthsOfFiles() throws Exception {
+    disk.create(2).close();
+    disk.create(3).write(0, ByteBuffer.allocate(8192));
+    TestProbe<Result<ReplicaExtents>> reply = kit.createTestProbe();
+
+    spawn(SegmentReplicaEntity.CONTROL_SEGMENT)
+        .tell(new ReplicaCommand.FindExtents(0, reply.ref(), true));
+
+    ReplicaExtents listed = reply.receiveMessage(TIMEOUT).orThrow();
+    assertThat(listed.checked()).isTrue();
+    assertThat(listed.extents())
+        .extracting(ReplicaExtents.Extent::lengthBytes)
+        .containsExactly(0, 8192);
   }
 }

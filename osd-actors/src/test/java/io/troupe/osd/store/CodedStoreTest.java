@@ -14,6 +14,7 @@ import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.coding.Stripe;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads, checks and repairs of coded data, including more losses than the code covers. */
 class CodedStoreTest {
@@ -225,6 +228,142 @@ class CodedStoreTest {
 
     assertThat(status.blocked().orElseThrow()).contains("code 2+1 needs 3 OSDs");
     assertThat(status.waitingBytes()).isEqualTo(CHUNK);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, CHUNK})
+  void rebuildsATruncatedShardWithoutAScrub(int length) throws Exception {
+    codeFourChunks();
+    Stripe.Shard parity = shard(2);
+    holder(2).disk().delete(parity.file());
+    holder(2)
+        .disk()
+        .create(parity.file())
+        .write(0, ByteBuffer.wrap(coder.client.sent(parity.file()), 0, length));
+    holder(2).restart(false);
+
+    assertThat(coder.runAfter(Duration.ZERO).degradedBytes()).isZero();
+
+    assertThat(shard(2)).isNotEqualTo(parity);
+  }
+
+  @Test
+  void scrubsWhileThereIsDataToCode() throws Exception {
+    codeFourChunks();
+    Stripe.Shard parity = shard(2);
+    flipBit(2, 0);
+    addFiles(32, MIB);
+    coder.advanceTime(UNTIL_SCRUB);
+    coder.request();
+
+    while (coder.stripes().size() < 3) {
+      assertThat(coder.step()).isTrue();
+    }
+
+    assertThat(shard(2)).isNotEqualTo(parity);
+  }
+
+  @Test
+  void fullOsdsRepairAndShrinkStripesButTakeNoNewOnes() throws Exception {
+    leaveOfReserve(MIB);
+    codeFourChunks();
+    leaveOfReserve(2 * CHUNK);
+    flipBit(2, 0);
+    assertThat(coder.runAfter(UNTIL_SCRUB).degradedBytes()).isZero();
+
+    leaveOfReserve(CHUNK);
+    addFile(randomBytes(BLOCK));
+    for (int deleted : List.of(0, 2)) {
+      FileDataHandleSteps.done(files.get(deleted), files.get(deleted).delete());
+    }
+    coder.request();
+    coder.runAfter(Duration.ofMinutes(1));
+    CodingStatus status = coder.runAfter(Duration.ZERO);
+
+    assertThat(status.shards()).hasSize(3).allMatch(usage -> usage.bytes() == CHUNK);
+    assertThat(status.waitingBytes()).isEqualTo(BLOCK);
+    assertThat(status.blocked().orElseThrow()).contains("free space");
+
+    leaveOfReserve(MIB);
+    assertThat(coder.runAfter(Duration.ofMinutes(1)).waitingBytes()).isZero();
+  }
+
+  private void leaveOfReserve(long bytes) {
+    for (SimShardOsd osd : coder.client.osds()) {
+      osd.recoveryReserveBytes = MIB;
+      osd.disk().setFreeBytes(bytes);
+    }
+  }
+
+  @Test
+  void aFullSetCodesAtOnceWhileItsWritersRetry() throws Exception {
+    addFiles(17, MIB);
+    store.setFreeBytes(0);
+
+    assertThat(coder.runAfter(Duration.ZERO).codedBytes()).isEqualTo(16 * MIB);
+    assertWritesFailWith(Errno.EBUSY);
+
+    coder.runAfter(Duration.ofMinutes(1));
+    assertWritesFailWith(Errno.ENOSPC);
+  }
+
+  private void assertWritesFailWith(Errno errno) {
+    assertThatThrownBy(
+            () -> {
+              for (int object = 1; object < 20; object++) {
+                files.getFirst().write(object, 0, MemorySegment.ofArray(randomBytes(MIB)));
+              }
+            })
+        .isInstanceOfSatisfying(
+            ObjectStoreException.class, e -> assertThat(e.errno()).isEqualTo(errno));
+  }
+
+  @Test
+  void readsBypassASlowOsdAndProbeItLessAndLessOften() throws Exception {
+    codeFourChunks();
+    holder(0).stallsReads = true;
+
+    readEachSecond(60);
+    assertThat(holder(0).stalledReads).isEqualTo(7);
+    assertThat(coder.running().stripeHealth().orElseThrow().slowOsds())
+        .containsExactly(holder(0).id);
+
+    holder(0).stallsReads = false;
+    readEachSecond(20);
+    assertThat(coder.running().stripeHealth().orElseThrow().slowOsds()).isEmpty();
+  }
+
+  private void readEachSecond(int seconds) throws IOException {
+    for (int i = 0; i < seconds; i++) {
+      assertThat(read(0)).isEmpty();
+      coder.client.nowNanos += Duration.ofSeconds(1).toNanos();
+    }
+    coder.runAfter(Duration.ZERO);
+  }
+
+  @Test
+  void aNewMasterReportsAndRepairsDuringItsFirstScan() throws Exception {
+    codeFourChunks();
+    addFile(randomBytes(BLOCK));
+    Stripe.Shard lost = shard(2);
+    holder(2).loseDisk();
+    store.kill();
+
+    while (shard(2).equals(lost)) {
+      coder.advanceTime(Duration.ofSeconds(1));
+      assertThat(coder.step()).isTrue();
+    }
+
+    CodingStatus status = coder.running().status().orElseThrow();
+    assertThat(status.degradedBytes()).isEqualTo(4 * CHUNK);
+    assertThat(status.waitingBytes()).as("not scanned yet").isZero();
+    assertThat(coder.runAfter(Duration.ZERO).waitingBytes()).isEqualTo(BLOCK);
+  }
+
+  private void addFiles(int count, int bytes) throws ObjectStoreException {
+    for (int i = 0; i < count; i++) {
+      addFile(randomBytes(bytes));
+    }
   }
 
   /** Files 0 and 1 lie in the first data shard, and files 2 and 3 beside them in the second. */

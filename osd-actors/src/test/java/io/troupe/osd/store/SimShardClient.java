@@ -7,11 +7,13 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import io.troupe.osd.coding.ShardClient;
 import io.troupe.osd.coding.ShardHost;
+import io.troupe.osd.coding.SlowOsdTracker;
 import io.troupe.osd.coding.Stripe;
 import io.troupe.transport.ReadRedirect;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -42,6 +44,8 @@ public final class SimShardClient implements ShardClient {
   private final Map<Integer, byte[]> sent = new HashMap<>();
 
   boolean dropsMessages;
+  long nowNanos;
+  private final SlowOsdTracker slowOsds = new SlowOsdTracker(() -> nowNanos);
 
   /** Stands for other threads, which act while a request is on its way. */
   public Runnable beforeRequest = () -> {};
@@ -93,10 +97,12 @@ public final class SimShardClient implements ShardClient {
                     osd.state,
                     osd.host,
                     osd.zone,
-                    osd.disk().freeBytes(),
+                    Math.max(0, osd.disk().freeBytes() - osd.recoveryReserveBytes),
                     true,
                     osd.process(),
-                    ShardHost.Site.ANY))
+                    osd.site,
+                    osd.siteName,
+                    osd.recoveryReserveBytes))
         .toList();
   }
 
@@ -109,6 +115,10 @@ public final class SimShardClient implements ShardClient {
   public CompletionStage<Void> read(
       Stripe.Shard shard, long offset, MemorySegment into, ReadMode mode) {
     assertThat(into.byteSize()).isLessThanOrEqualTo(ReadRedirect.PART);
+    if (osd(shard.osd()).stallsReads) {
+      osd(shard.osd()).stalledReads++;
+      return new CompletableFuture<>();
+    }
     return request(
             shard.osd(),
             false,
@@ -187,8 +197,32 @@ public final class SimShardClient implements ShardClient {
   }
 
   @Override
-  public CompletionStage<List<Integer>> list(NodeId osd) {
-    return request(osd, false, SimShardOsd::files);
+  public CompletionStage<Map<Integer, Integer>> list(NodeId id) {
+    return request(
+        id,
+        false,
+        osd -> {
+          Map<Integer, Integer> lengths = new HashMap<>();
+          for (int file : osd.files()) {
+            lengths.put(file, (int) osd.disk().open(file).sizeBytes());
+          }
+          return lengths;
+        });
+  }
+
+  @Override
+  public CompletionStage<Long> freeBytes(NodeId id) {
+    return request(id, false, osd -> osd.disk().freeBytes());
+  }
+
+  @Override
+  public Duration lateAfter(NodeId osd) {
+    return Duration.ZERO;
+  }
+
+  @Override
+  public SlowOsdTracker slowOsds() {
+    return slowOsds;
   }
 
   @Override

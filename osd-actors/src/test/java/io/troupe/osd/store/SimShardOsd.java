@@ -15,6 +15,14 @@ public final class SimShardOsd {
   public ShardHost.State state = ShardHost.State.UP;
   public String host;
   public String zone = "";
+  public String siteName = "";
+  public ShardHost.Site site = ShardHost.Site.ANY;
+  public long recoveryReserveBytes;
+
+  /** Whether reads get no answer, and how many of them have arrived. */
+  boolean stallsReads;
+
+  int stalledReads;
 
   private final Set<List<Integer>> badSectors = new HashSet<>();
   private SimSegmentDisk disk;

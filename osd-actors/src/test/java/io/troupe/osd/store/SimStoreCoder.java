@@ -72,6 +72,14 @@ public final class SimStoreCoder {
     return process.orElseThrow();
   }
 
+  ErasureCoder running() {
+    return process().coder();
+  }
+
+  void advanceTime(Duration time) {
+    nowMillis += time.toMillis();
+  }
+
   public ErasureCode code() {
     return settings.code();
   }

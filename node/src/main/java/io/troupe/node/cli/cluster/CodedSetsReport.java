@@ -1,11 +1,13 @@
 package io.troupe.node.cli.cluster;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.output.ByteSize;
 import java.util.Collections;
@@ -26,15 +28,19 @@ import java.util.stream.Stream;
  * @param answered by set
  * @param unanswered the sets whose state is unknown, with the cause. They may have shards on any
  *     OSD
+ * @param stripes by set; a set is absent if the placement of its stripes is unknown
  */
 public record CodedSetsReport(
-    Map<Integer, CodingStatus> answered, Map<Integer, String> unanswered) {
+    Map<Integer, CodingStatus> answered,
+    Map<Integer, String> unanswered,
+    Map<Integer, StripeHealth> stripes) {
   /** The report of a cluster without erasure codes. */
-  public static final CodedSetsReport EMPTY = new CodedSetsReport(Map.of(), Map.of());
+  public static final CodedSetsReport EMPTY = new CodedSetsReport(Map.of(), Map.of(), Map.of());
 
   public CodedSetsReport {
     answered = Collections.unmodifiableMap(new TreeMap<>(answered));
     unanswered = Collections.unmodifiableMap(new TreeMap<>(unanswered));
+    stripes = Collections.unmodifiableMap(new TreeMap<>(stripes));
   }
 
   /** Asks all masters at once, which takes a few seconds at most. */
@@ -54,6 +60,7 @@ public record CodedSetsReport(
     Map<Integer, CodingStatus> answered = new TreeMap<>();
     Map<Integer, String> unanswered = new TreeMap<>();
     Map<Integer, CompletionStage<CodingStatus>> asked = new TreeMap<>();
+    Map<Integer, CompletionStage<Optional<StripeHealth>>> askedStripes = new TreeMap<>();
     for (ReplicaSet set : view.sets()) {
       if (set.redundancy().code().isEmpty() || set.begins()) {
         continue;
@@ -64,6 +71,14 @@ public record CodedSetsReport(
         asked.put(
             set.number(),
             troupe.admin().codingStatus(set.number(), codeBelow.applyAsInt(set.number())));
+        if (ClusterFeature.SHARD_REPORTS.isEnabled(view)) {
+          askedStripes.put(
+              set.number(),
+              troupe
+                  .admin()
+                  .stripeHealth(set.number())
+                  .handle((health, failure) -> Optional.ofNullable(health)));
+        }
       }
     }
     for (Map.Entry<Integer, CompletionStage<CodingStatus>> reply : asked.entrySet()) {
@@ -73,7 +88,11 @@ public record CodedSetsReport(
         unanswered.put(reply.getKey(), e.detail());
       }
     }
-    return new CodedSetsReport(answered, unanswered).withoutOutdated(view);
+    Map<Integer, StripeHealth> stripes = new TreeMap<>();
+    for (var reply : askedStripes.entrySet()) {
+      troupe.await(reply.getValue()).ifPresent(health -> stripes.put(reply.getKey(), health));
+    }
+    return new CodedSetsReport(answered, unanswered, stripes).withoutOutdated(view);
   }
 
   /** Treats a set as unanswered if its status still counts on the shards of an offline OSD. */
@@ -88,7 +107,7 @@ public record CodedSetsReport(
             current.put(set, status);
           }
         });
-    return new CodedSetsReport(current, unknown);
+    return new CodedSetsReport(current, unknown, stripes);
   }
 
   public boolean isEmpty() {

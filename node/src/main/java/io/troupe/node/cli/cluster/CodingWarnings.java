@@ -4,14 +4,17 @@ import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.Pluralizer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -30,6 +33,8 @@ record CodingWarnings(ClusterView view, CodedSetsReport coding) {
     lines.addAll(blocked());
     unanswered().ifPresent(lines::add);
     sharedHosts().ifPresent(lines::add);
+    sharedZones().ifPresent(lines::add);
+    slowOsds().ifPresent(lines::add);
     return lines;
   }
 
@@ -124,31 +129,55 @@ record CodingWarnings(ClusterView view, CodedSetsReport coding) {
         .toList();
   }
 
-  /** Offline OSDs count, because their shards stay where they are. */
   private Optional<String> sharedHosts() {
-    return coding.answered().entrySet().stream()
-        .flatMap(
-            e ->
-                ReplicaSet.codeOf(e.getKey())
-                    .filter(code -> sharesHosts(e.getValue(), code))
-                    .stream())
-        .max(Comparator.comparingInt(ErasureCode::shards))
+    return widestCode((code, stripes) -> stripes.mostOnHost() > 1)
         .map(
             code ->
                 "shards of code %s share a host: start OSDs on at least %d hosts that the volume's placement policy allows"
                     .formatted(code, code.shards()));
   }
 
-  /**
-   * Counts the hosts that hold the set's shards, because its placement policy may exclude the
-   * others.
-   */
-  private boolean sharesHosts(CodingStatus status, ErasureCode code) {
-    List<String> hosts =
-        status.shards().stream()
-            .flatMap(shards -> view.service(shards.osd()).stream())
-            .map(s -> s.record().host())
-            .toList();
-    return hosts.stream().distinct().count() < Math.min(hosts.size(), code.shards());
+  /** A cluster with too few zones for a code is not expected to survive the loss of one. */
+  private Optional<String> sharedZones() {
+    long zones =
+        view.services().stream()
+            .map(RegisteredNode::record)
+            .filter(r -> r.has(Role.OSD) && !r.zone().isEmpty())
+            .map(NodeRegistration::zone)
+            .distinct()
+            .count();
+    return widestCode(
+            (code, stripes) ->
+                stripes.mostInZone() > code.parityShards()
+                    && zones * code.parityShards() >= code.shards())
+        .map(
+            code ->
+                "some data of code %s does not survive the loss of a zone: its shards move once the other zones have OSDs with free space that the volume may use"
+                    .formatted(code));
+  }
+
+  private Optional<ErasureCode> widestCode(BiPredicate<ErasureCode, StripeHealth> isAffected) {
+    return coding.stripes().entrySet().stream()
+        .flatMap(
+            e ->
+                ReplicaSet.codeOf(e.getKey())
+                    .filter(code -> isAffected.test(code, e.getValue()))
+                    .stream())
+        .max(Comparator.comparingInt(ErasureCode::shards));
+  }
+
+  private Optional<String> slowOsds() {
+    return coding.stripes().values().stream()
+        .flatMap(stripes -> stripes.slowOsds().stream())
+        .distinct()
+        .flatMap(osd -> view.service(osd).stream())
+        .filter(RegisteredNode::online)
+        .map(s -> s.record().address())
+        .sorted()
+        .reduce((first, second) -> first + ", " + second)
+        .map(
+            osds ->
+                "shards are read slowly from %s, so reads reconstruct them from other OSDs: check the disk and the network, or run troupe osd drain"
+                    .formatted(osds));
   }
 }

@@ -139,7 +139,7 @@ public final class CodingRun {
             answered.put(set, status);
           }
         });
-    return new CodedSetsReport(answered, unanswered);
+    return new CodedSetsReport(answered, unanswered, Map.of());
   }
 
   /** Returns the data that was waiting at the start. */

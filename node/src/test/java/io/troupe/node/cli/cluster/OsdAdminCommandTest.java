@@ -21,6 +21,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.CodingStatus;
+import io.troupe.actors.replica.StripeHealth;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.node.NodeRegistrationFixtures;
 import io.troupe.node.RegisteredNodeFixtures;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +45,7 @@ final class OsdAdminCommandTest {
       ReplicaSetFixtures.create(1, PartitionRecord.first(List.of(node(1), node(2), node(3))));
 
   private static final CodedSetsReport SILENT =
-      new CodedSetsReport(Map.of(), Map.of(22_001, "no master"));
+      new CodedSetsReport(Map.of(), Map.of(22_001, "no master"), Map.of());
 
   private static NodeId node(int number) {
     return new NodeId(new UUID(0, number));
@@ -416,6 +418,7 @@ final class OsdAdminCommandTest {
                 1,
                 1,
                 Arrays.stream(blocked).findFirst())),
+        Map.of(),
         Map.of());
   }
 
@@ -544,7 +547,8 @@ final class OsdAdminCommandTest {
     }
 
     assertThat(
-            new CodingWarnings(view(with(osd(1), 2, 3)), new CodedSetsReport(sets, Map.of()))
+            new CodingWarnings(
+                    view(with(osd(1), 2, 3)), new CodedSetsReport(sets, Map.of(), Map.of()))
                 .lines())
         .hasSize(4)
         .last()
@@ -562,20 +566,35 @@ final class OsdAdminCommandTest {
             0);
     ClusterView view = view(with(onFirstHost, 1, 2, 3));
 
-    assertThat(new CodingWarnings(view, shardsOn(1, 2, 3)).lines()).isEmpty();
-    assertThat(new CodingWarnings(view, shardsOn(1, 2, 4)).lines())
+    assertThat(
+            new CodingWarnings(view, placed(new StripeHealth(1, 0, List.of(), List.of()))).lines())
+        .isEmpty();
+    assertThat(
+            new CodingWarnings(view, placed(new StripeHealth(2, 0, List.of(), List.of()))).lines())
         .singleElement()
         .asString()
         .startsWith("shards of code 2+1 share a host");
   }
 
-  private static CodedSetsReport shardsOn(int... osds) {
+  @Test
+  void statusNamesAnOsdThatReadsSlowly() {
+    CodedSetsReport report = placed(new StripeHealth(1, 0, List.of(), List.of(node(2))));
+
+    assertThat(new CodingWarnings(view(with(osd(1), 2, 3, 4)), report).lines())
+        .singleElement()
+        .asString()
+        .contains(osd(2).record().address(), "slowly");
+  }
+
+  /** The set as a whole has shards on four OSDs. */
+  private static CodedSetsReport placed(StripeHealth stripes) {
     List<CodingStatus.ShardUsage> shards =
-        Arrays.stream(osds)
+        IntStream.rangeClosed(1, 4)
             .mapToObj(n -> new CodingStatus.ShardUsage(node(n), 1024, true))
             .toList();
     return new CodedSetsReport(
         Map.of(22_001, new CodingStatus(0, 2048, 0, 0, 1, shards, 1, 1, Optional.empty())),
-        Map.of());
+        Map.of(),
+        Map.of(22_001, stripes));
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class CodingRunTest {
   private static final int SET = 22_001;
   private static final CodedSetsReport SILENT =
-      new CodedSetsReport(Map.of(), Map.of(SET, "no master"));
+      new CodedSetsReport(Map.of(), Map.of(SET, "no master"), Map.of());
 
   private final CodingRun run = new CodingRun();
 
@@ -31,6 +31,7 @@ final class CodingRunTest {
                 open,
                 codedBelow,
                 Arrays.stream(blocked).findFirst())),
+        Map.of(),
         Map.of());
   }
 

@@ -1,0 +1,28 @@
+package io.troupe.osd.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.osd.store.OsdDiskReserveGuard.Purpose;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class OsdDiskReserveGuardTest {
+  private static final long MIB = 1 << 20;
+
+  @Test
+  void refusesClientsFirstAndReplacementsLast() throws Exception {
+    SimSegmentDisk disk = new SimSegmentDisk(1);
+    disk.setFreeBytes(MIB + OsdDiskReserveGuard.recoveryReserveBytes(disk.totalBytes()));
+
+    List<Long> freeMib = new ArrayList<>();
+    for (Purpose purpose : Purpose.values()) {
+      freeMib.add(new OsdDiskReserveGuard(disk, MIB, purpose).freeBytes() / MIB);
+    }
+
+    assertThat(freeMib).containsExactly(0L, 16L, 24L, 32L);
+    assertThatThrownBy(() -> new OsdDiskReserveGuard(disk, MIB, Purpose.CLIENT).claim(1))
+        .isInstanceOf(ObjectStoreException.class);
+  }
+}
