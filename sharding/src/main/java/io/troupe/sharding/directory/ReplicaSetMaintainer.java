@@ -136,6 +136,7 @@ final class ReplicaSetMaintainer {
         List<ReplicaSet> more =
             ReplicaSetPlacement.additionalSets(
                 sites,
+                rules.hosts().apply(sample.get()),
                 next.sets(),
                 rules.hasPlacement(policy),
                 rules.allowed(sample.get(), steady));

@@ -1,5 +1,6 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.HostRule;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ReplicaSet;
@@ -22,8 +23,8 @@ import java.util.stream.Stream;
 /**
  * Chooses the OSDs of replica sets. There are as many sets as OSDs, regardless of the number of
  * files, so that load is even and several OSDs share the recovery of a lost one. A set is in the
- * sites of its volumes, and spread over hosts and zones as far as free space allows, and larger
- * disks are in more sets. Pure.
+ * sites of its volumes, keeps the {@link HostRule}, and is spread over zones as far as free space
+ * allows. Larger disks are in more sets. Pure.
  */
 final class ReplicaSetPlacement {
   /** Limited because each set has a log and a lease. */
@@ -35,7 +36,8 @@ final class ReplicaSetPlacement {
   private ReplicaSetPlacement() {}
 
   /**
-   * Plans the additional sets needed for a replica count or an erasure code.
+   * Plans the additional sets needed for a replica count or an erasure code; none if too few hosts
+   * are online.
    *
    * @param known all existing sets
    * @param sharesPolicy selects the sets of the placement policy that needs them
@@ -44,6 +46,7 @@ final class ReplicaSetPlacement {
    */
   static List<ReplicaSet> missing(
       SiteRule sites,
+      HostRule hosts,
       List<ReplicaSet> known,
       Predicate<ReplicaSet> sharesPolicy,
       Redundancy redundancy,
@@ -58,10 +61,10 @@ final class ReplicaSetPlacement {
     List<ReplicaSet> all = new ArrayList<>(known);
     for (long i = present; i < wanted; i++) {
       OptionalInt number = ReplicaSet.nextNumber(all, redundancy.code());
-      if (number.isEmpty()) {
+      List<NodeId> chosen = choose(sites, hosts, online, redundancy.copies(), load);
+      if (number.isEmpty() || chosen.isEmpty()) {
         break;
       }
-      List<NodeId> chosen = choose(sites, online, redundancy.copies(), load);
       chosen.forEach(n -> load.merge(n, 1, Integer::sum));
       all.add(new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen), false, List.of()));
     }
@@ -77,6 +80,7 @@ final class ReplicaSetPlacement {
    */
   static List<ReplicaSet> additionalSets(
       SiteRule sites,
+      HostRule hosts,
       List<ReplicaSet> known,
       Predicate<ReplicaSet> sharesPolicy,
       List<NodeRegistration> staying) {
@@ -89,7 +93,8 @@ final class ReplicaSetPlacement {
             redundancy ->
                 redundancy.minOsds() <= staying.size() && sites.fits(staying, redundancy.minOsds()))
         .forEach(
-            redundancy -> all.addAll(missing(sites, all, sharesPolicy, redundancy, staying, 0)));
+            redundancy ->
+                all.addAll(missing(sites, hosts, all, sharesPolicy, redundancy, staying, 0)));
     return all.stream().skip(known.size()).map(s -> s.beginning(true)).toList();
   }
 
@@ -110,6 +115,25 @@ final class ReplicaSetPlacement {
       List<NodeRegistration> targets,
       Predicate<NodeId> needsReplacement,
       ToLongFunction<ReplicaSet> bytes) {
+    return repairAtMost(
+        ReplicaSet.healedAtOnce(online.size()),
+        rules,
+        known,
+        online,
+        targets,
+        needsReplacement,
+        bytes);
+  }
+
+  /** As {@link #repair}, with another limit on concurrent backfills. */
+  static List<ReplicaSet> repairAtMost(
+      int backfills,
+      SetPlacementRules rules,
+      List<ReplicaSet> known,
+      List<NodeRegistration> online,
+      List<NodeRegistration> targets,
+      Predicate<NodeId> needsReplacement,
+      ToLongFunction<ReplicaSet> bytes) {
     Map<NodeId, Integer> load = load(known);
     Set<NodeId> present = nodes(online);
     Set<NodeId> full = full(online);
@@ -123,9 +147,8 @@ final class ReplicaSetPlacement {
                 n -> needsReplacement.test(n) && !rules.sites(set).isCutOff(n, online),
                 cannotBackfill);
     List<ReplicaSet> changed = new ArrayList<>();
-    long left =
-        ReplicaSet.healedAtOnce(online.size())
-            - known.stream().filter(s -> isBackfilling(s, present, full)).count();
+    List<ReplicaSet> changing = changing(known);
+    long left = backfills - known.stream().filter(s -> isBackfilling(s, present, full)).count();
     List<ReplicaSet> mostDegradedFirst =
         known.stream()
             .filter(
@@ -139,23 +162,18 @@ final class ReplicaSetPlacement {
       // limit.
       boolean isChanging = !set.keepers().isSettled();
       if (isChanging || left > 0) {
+        NodeId lost = toReplace.apply(set).orElseThrow();
         List<NodeRegistration> withSpace =
-            rules.allowed(set, targets).stream()
+            rules.successors(set, needsReplacement.or(lost::equals), targets).stream()
                 .filter(
                     t ->
                         bytes.applyAsLong(set) == 0
                             ? t.hasRoom() || mayFit(t, set, online, load)
-                            : fits(t, set, Stream.concat(known.stream(), changed.stream()), bytes))
+                            : fits(
+                                t, set, Stream.concat(changing.stream(), changed.stream()), bytes))
                 .toList();
         Optional<ReplicaSet> healed =
-            withReplacement(
-                rules.sites(set),
-                set,
-                toReplace.apply(set).orElseThrow(),
-                online,
-                withSpace,
-                needsReplacement,
-                load);
+            withReplacement(rules.sites(set), set, lost, online, withSpace, load);
         healed.ifPresent(changed::add);
         left -= isChanging || healed.isEmpty() ? 0 : 1;
       }
@@ -193,7 +211,7 @@ final class ReplicaSetPlacement {
    * Whether an OSD has space for the set in addition to its pending backfills. A full OSD blocks
    * client writes to all its sets.
    */
-  private static boolean fits(
+  static boolean fits(
       NodeRegistration target,
       ReplicaSet set,
       Stream<ReplicaSet> all,
@@ -204,6 +222,10 @@ final class ReplicaSetPlacement {
             .sum();
     return target.freeBytes() - target.capacityBytes() / MIN_FREE_DIVISOR - pendingBytes
         > bytes.applyAsLong(set);
+  }
+
+  private static List<ReplicaSet> changing(List<ReplicaSet> sets) {
+    return sets.stream().filter(s -> !s.keepers().isSettled()).toList();
   }
 
   private static boolean isBackfillTarget(ReplicaSet set, NodeId target) {
@@ -259,20 +281,15 @@ final class ReplicaSetPlacement {
       NodeId lost,
       List<NodeRegistration> online,
       List<NodeRegistration> targets,
-      Predicate<NodeId> needsReplacement,
       Map<NodeId, Integer> load) {
     List<NodeId> wanted = new ArrayList<>(set.replicas());
     wanted.remove(lost);
-    List<NodeRegistration> left =
-        targets.stream()
-            .filter(s -> !set.storesBlocks(s.node()) && !needsReplacement.test(s.node()))
-            .toList();
-    if (left.isEmpty()) {
+    if (targets.isEmpty()) {
       return Optional.empty();
     }
     NodeId next =
         best(
-                sites.preferred(left, wanted, set.replicas().size()),
+                sites.preferred(targets, wanted, set.replicas().size()),
                 records(online, wanted),
                 records(online, set.witnesses()),
                 load)
@@ -307,6 +324,7 @@ final class ReplicaSetPlacement {
             Comparator.comparing((NodeRegistration s) -> !s.hasRoom())
                 .thenComparing(s -> others.stream().filter(o -> onOneHost(o, s)).count())
                 .thenComparing(s -> others.stream().filter(o -> inOneZone(o, s)).count())
+                .thenComparing(ReplicaSetPlacement::isFull)
                 .thenComparing(s -> witnesses.contains(s))
                 .thenComparing(s -> FailureDomainOverlap.of(witnesses, s))
                 .thenComparing(s -> cost(s, load.getOrDefault(s.node(), 0) + 1))
@@ -314,13 +332,26 @@ final class ReplicaSetPlacement {
         .orElseThrow();
   }
 
+  /** Chooses the members of a new set; none if that would break the host rule. */
   private static List<NodeId> choose(
-      SiteRule sites, List<NodeRegistration> online, int members, Map<NodeId, Integer> load) {
+      SiteRule sites,
+      HostRule hosts,
+      List<NodeRegistration> online,
+      int members,
+      Map<NodeId, Integer> load) {
     List<NodeRegistration> left = new ArrayList<>(online);
     List<NodeRegistration> chosen = new ArrayList<>();
     while (chosen.size() < members) {
+      List<NodeRegistration> admitted = hosts.admitted(left, nodes(chosen), members);
+      if (admitted.isEmpty()) {
+        return List.of();
+      }
       NodeRegistration next =
-          best(sites.preferred(left, List.copyOf(nodes(chosen)), members), chosen, List.of(), load);
+          best(
+              sites.preferred(admitted, List.copyOf(nodes(chosen)), members),
+              chosen,
+              List.of(),
+              load);
       left.remove(next);
       chosen.add(next);
     }
@@ -410,7 +441,7 @@ final class ReplicaSetPlacement {
    *
    * @param online the online OSDs
    * @param drains whether an OSD is being drained
-   * @param balances whether replicas also move for reasons other than draining
+   * @param balances whether replicas also move for reasons other than draining and the host rule
    * @param bytes the size of a set, or 0 if unknown
    */
   static Optional<ReplicaSet> move(
@@ -424,8 +455,8 @@ final class ReplicaSetPlacement {
       return Optional.empty();
     }
     Map<NodeId, Integer> load = load(known);
-    List<NodeRegistration> targets =
-        online.stream().filter(s -> !drains.test(s.node()) && s.hasRoom()).toList();
+    List<NodeRegistration> targets = online.stream().filter(s -> !drains.test(s.node())).toList();
+    List<ReplicaSet> changing = changing(known);
     Optional<Move> best = Optional.empty();
     for (ReplicaSet set : known) {
       List<NodeId> members = set.keepers().members();
@@ -433,13 +464,18 @@ final class ReplicaSetPlacement {
       if (!set.keepers().isSettled() || present.size() < members.size()) {
         continue; // do not move a degraded or changing set
       }
-      List<NodeRegistration> withSpace =
-          rules.allowed(set, targets).stream()
-              .filter(t -> fits(t, set, known.stream(), bytes))
-              .toList();
+      List<String> overloaded = rules.hosts().apply(set).overloadedHosts(set);
       for (NodeRegistration from : records(present, set.replicas())) {
         boolean leaves = drains.test(from.node()) || rules.evicts(set, from.node());
-        if (leaves || (balances && rules.mayRebalance(set))) {
+        boolean breaksRule = overloaded.contains(from.host());
+        if (leaves || ((balances || breaksRule) && rules.mayRebalance(set))) {
+          List<NodeRegistration> withSpace =
+              rules.successors(set, from.node()::equals, targets).stream()
+                  .filter(
+                      t ->
+                          (t.hasRoom() || (breaksRule && bytes.applyAsLong(set) > 0))
+                              && fits(t, set, changing.stream(), bytes))
+                  .toList();
           best =
               better(
                   best,
@@ -470,12 +506,11 @@ final class ReplicaSetPlacement {
       ReplicaSet set,
       List<NodeRegistration> voters,
       NodeRegistration from,
-      List<NodeRegistration> targets,
+      List<NodeRegistration> candidates,
       Map<NodeId, Integer> load,
       boolean leaves) {
     List<NodeRegistration> members = records(voters, set.replicas());
     List<NodeRegistration> others = members.stream().filter(m -> !m.equals(from)).toList();
-    List<NodeRegistration> candidates = targets.stream().filter(t -> !members.contains(t)).toList();
     if (candidates.isEmpty()) {
       return Optional.empty();
     }

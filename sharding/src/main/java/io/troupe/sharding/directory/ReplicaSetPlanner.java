@@ -1,9 +1,10 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterFeature;
-import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.HostRule;
 import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ReplicaSet;
@@ -21,6 +22,7 @@ import io.troupe.sharding.PlacementWeights;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Plans the replica sets that a volume or a redundancy needs, on the OSDs that its placement policy
@@ -109,24 +111,42 @@ final class ReplicaSetPlanner {
           Errno.EAGAIN,
           "erasure codes need a newer version of Troupe than some of the registered nodes run");
     }
-    List<NodeRegistration> online = liveness.eligibleOsds(state, now);
-    SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
     return this.<List<ReplicaSet>>shortage(
             state, policy, redundancy, width, requirement(redundancy), now)
-        .orElseGet(
-            () ->
-                Result.ok(
-                    WitnessPlacement.forNew(
-                        sites,
-                        state,
-                        ReplicaSetPlacement.missing(
-                            sites,
-                            state.sets(),
-                            rules(state, now).hasPlacement(policy),
-                            redundancy,
-                            allowed(state, policy, online, now),
-                            width),
-                        online)));
+        .orElseGet(() -> missingSets(state, policy, redundancy, width, now));
+  }
+
+  private Result<List<ReplicaSet>> missingSets(
+      ClusterCatalogState state, String policy, Redundancy redundancy, int width, Instant now) {
+    List<NodeRegistration> online = liveness.eligibleOsds(state, now);
+    SiteRule sites = SiteRule.ofPlacement(state.policies(), policy);
+    HostRule hosts =
+        HostRule.of(
+            osdView(state, now),
+            ReplicaSetPlacement.nodes(allowed(state, policy, state.services(), now))::contains,
+            PlacementScope.sitesOf(state.policies(), policy));
+    Predicate<ReplicaSet> sharesPolicy = rules(state, now).hasPlacement(policy);
+    List<ReplicaSet> missing =
+        ReplicaSetPlacement.missing(
+            sites,
+            hosts,
+            state.sets(),
+            sharesPolicy,
+            redundancy,
+            allowed(state, policy, online, now),
+            width);
+    long present =
+        state.sets().stream()
+            .filter(sharesPolicy.and(s -> s.redundancy().equals(redundancy)))
+            .count();
+    return missing.isEmpty()
+            && present < width
+            && ReplicaSet.nextNumber(state.sets(), redundancy.code()).isPresent()
+        ? Result.failed(
+            Errno.EAGAIN,
+            "too few hosts are available to keep the replicas of data with %s apart: start or remove the offline OSDs, or add a host"
+                .formatted(redundancy))
+        : Result.ok(WitnessPlacement.forNew(sites, state, missing, online));
   }
 
   /**
@@ -179,17 +199,7 @@ final class ReplicaSetPlanner {
   }
 
   SetPlacementRules rules(ClusterCatalogState state, Instant now) {
-    if (state.policies().sets().isEmpty()) {
-      return SetPlacementRules.DEFAULT;
-    }
-    ClusterView osds = osdView(state, now);
-    ClusterPolicies policies = state.policies();
-    return new SetPlacementRules(
-        policies,
-        set ->
-            policies.placementOfSet(set.number()).isEmpty()
-                ? Optional.empty()
-                : Optional.of(placement.weightsOfSet(osds, policies, set.number())));
+    return SetPlacementRules.of(osdView(state, now), state.policies(), placement);
   }
 
   /** Returns the OSDs among these that a placement policy allows. */
@@ -203,16 +213,18 @@ final class ReplicaSetPlanner {
   }
 
   /**
-   * The current services. Unlike {@link DirServiceStateMachine#view}, it may be called for a state
-   * that is not stored yet.
+   * The current services and sets. Unlike {@link DirServiceStateMachine#view}, it may be called for
+   * a state that is not stored yet.
    */
   private ClusterView osdView(ClusterCatalogState state, Instant now) {
     return new ClusterView(
         ViewVersion.NONE,
-        state.services().stream().map(s -> liveness.status(s, now)).toList(),
+        state.services().stream()
+            .map(s -> liveness.status(s, now).draining(state.draining().contains(s.node())))
+            .toList(),
         List.of(),
         Optional.empty(),
         ProtocolVersions.FIRST,
-        List.of());
+        state.sets());
   }
 }

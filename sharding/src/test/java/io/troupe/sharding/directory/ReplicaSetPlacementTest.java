@@ -2,6 +2,7 @@ package io.troupe.sharding.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.HostRule;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ReplicaSet;
@@ -47,7 +48,7 @@ class ReplicaSetPlacementTest {
   void eachOsdIsInAsManySetsAsTheOthers() {
     List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
-            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(7), 1);
+            SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(7), 1);
 
     assertThat(all).hasSize(7);
     for (int n = 1; n <= 7; n++) {
@@ -55,11 +56,11 @@ class ReplicaSetPlacementTest {
     }
     assertThat(
             ReplicaSetPlacement.missing(
-                SiteRule.NONE, all, any -> true, new Redundancy(3), osds(7), 1))
+                SiteRule.NONE, HostRule.NONE, all, any -> true, new Redundancy(3), osds(7), 1))
         .isEmpty();
     assertThat(
             ReplicaSetPlacement.missing(
-                SiteRule.NONE, all, any -> true, new Redundancy(2), osds(7), 1))
+                SiteRule.NONE, HostRule.NONE, all, any -> true, new Redundancy(2), osds(7), 1))
         .hasSize(7);
   }
 
@@ -70,7 +71,7 @@ class ReplicaSetPlacementTest {
 
     for (ReplicaSet set :
         ReplicaSetPlacement.missing(
-            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds, 1)) {
+            SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds, 1)) {
       Set<Object> hosts = new HashSet<>();
       set.keepers().members().forEach(m -> hosts.add((m.uuid().getLeastSignificantBits() + 1) / 2));
       assertThat(hosts).hasSize(3);
@@ -78,7 +79,13 @@ class ReplicaSetPlacementTest {
     // Two members on one host are better than no set.
     assertThat(
             ReplicaSetPlacement.missing(
-                SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds.subList(0, 3), 1))
+                SiteRule.NONE,
+                HostRule.NONE,
+                List.of(),
+                any -> true,
+                new Redundancy(3),
+                osds.subList(0, 3),
+                1))
         .hasSize(3);
   }
 
@@ -92,7 +99,7 @@ class ReplicaSetPlacementTest {
   void lostOsdIsReplaced() {
     List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
-            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
+            SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
     List<NodeRegistration> online = List.of(osd(2, "h2"), osd(3, "h3"), osd(4, "h4"));
 
     List<ReplicaSet> healed = repair(all, online, node(1)::equals);
@@ -282,7 +289,7 @@ class ReplicaSetPlacementTest {
   void newOsdsGetTheirShareAndDrainingOsdIsEmptied() {
     List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
-            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(6), 1);
+            SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(6), 1);
 
     List<ReplicaSet> more = settle(all, osds(8), n -> false, 10);
     for (int n = 1; n <= 8; n++) {
@@ -294,7 +301,7 @@ class ReplicaSetPlacementTest {
     // Without a replacement, the draining OSD keeps its replicas.
     List<ReplicaSet> three =
         ReplicaSetPlacement.missing(
-            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
+            SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
     assertThat(
             ReplicaSetPlacement.move(
                 SetPlacementRules.DEFAULT, three, osds(3), node(1)::equals, true, set -> 0))
@@ -305,7 +312,7 @@ class ReplicaSetPlacementTest {
   void setWithOfflineMemberIsNotMoved() {
     List<ReplicaSet> all =
         ReplicaSetPlacement.missing(
-            SiteRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
+            SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
 
     assertThat(
             ReplicaSetPlacement.move(
@@ -345,6 +352,7 @@ class ReplicaSetPlacementTest {
     List<ReplicaSet> known =
         ReplicaSetPlacement.missing(
             SiteRule.NONE,
+            HostRule.NONE,
             List.of(),
             any -> true,
             new Redundancy(members),

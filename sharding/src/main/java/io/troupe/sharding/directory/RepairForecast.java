@@ -1,0 +1,180 @@
+package io.troupe.sharding.directory;
+
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.policy.PolicyRegistry;
+import io.troupe.sharding.PlacementEvaluator;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Runs the DIR's planner on a cluster view, to tell which replicas it could not place, and why. It
+ * covers no shards, and assumes that placement plug-ins allow every OSD. Pure.
+ */
+public final class RepairForecast {
+  /** Why a replica cannot be placed. */
+  public enum Cause {
+    NO_QUORUM,
+    SITE_OFFLINE,
+    /** Each OSD that the set's policy allows has a replica already. */
+    NO_OSD,
+    /** The remaining OSDs would break the host rule. */
+    NO_HOST,
+    NO_SPACE
+  }
+
+  /**
+   * A replica that cannot be placed.
+   *
+   * @param bytes the size of the set, or 0 if unknown
+   * @param host the replica's present host, where another disk could take it; empty if unknown or
+   *     not allowed
+   */
+  public record Obstacle(int set, Cause cause, long bytes, Optional<String> host) {}
+
+  /** The loss of an OSD, and what would prevent its repair. */
+  public record Loss(NodeRegistration osd, List<Obstacle> obstacles) {
+    public List<Obstacle> withoutSpace() {
+      return obstacles.stream().filter(o -> o.cause() == Cause.NO_SPACE).toList();
+    }
+  }
+
+  private final ClusterView view;
+  private final SetPlacementRules rules;
+  private final Map<Integer, Long> bytesBySet = new HashMap<>();
+
+  public RepairForecast(ClusterView view, ClusterPolicies policies, List<PartitionStatus> reports) {
+    this.view = view;
+    this.rules =
+        SetPlacementRules.of(
+            view, policies, new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0));
+    reports.forEach(p -> bytesBySet.put(ReplicaSet.ofLog(p.partition()), p.bytes()));
+  }
+
+  /**
+   * Returns the loss of each host's largest disk with replicas, the largest first. Among equal
+   * disks, the fullest counts.
+   */
+  public List<Loss> lossesOfLargestDisks() {
+    Set<NodeId> holders =
+        view.sets().stream().flatMap(s -> s.replicas().stream()).collect(Collectors.toSet());
+    Map<String, NodeRegistration> largest = new LinkedHashMap<>();
+    online(s -> holders.contains(s.record().node())).stream()
+        .sorted(
+            Comparator.comparingLong(NodeRegistration::capacityBytes)
+                .reversed()
+                .thenComparingLong(NodeRegistration::freeBytes))
+        .forEach(s -> largest.putIfAbsent(s.host(), s));
+    return largest.values().stream().map(s -> new Loss(s, afterLossOf(s.node()::equals))).toList();
+  }
+
+  /**
+   * Plans all repairs for the loss of these OSDs, and returns an obstacle for each set that stays
+   * degraded.
+   */
+  public List<Obstacle> afterLossOf(Predicate<NodeId> isLost) {
+    List<NodeRegistration> online = online(s -> !isLost.test(s.record().node()));
+    List<NodeRegistration> targets = targets(isLost);
+    Map<Integer, ReplicaSet> sets = new LinkedHashMap<>();
+    List<ReplicaSet> changed = view.sets();
+    // Each round replaces one member of a set.
+    for (int round = 0; round <= Redundancy.MAX_COPIES && !changed.isEmpty(); round++) {
+      changed.forEach(set -> sets.put(set.number(), set));
+      changed =
+          ReplicaSetPlacement.repairAtMost(
+              Integer.MAX_VALUE,
+              rules,
+              List.copyOf(sets.values()),
+              online,
+              targets,
+              isLost,
+              this::bytes);
+    }
+    return sets.values().stream()
+        .flatMap(
+            set ->
+                set.replicas().stream()
+                    .filter(isLost)
+                    .limit(1)
+                    .map(lost -> obstacle(set, lost, repairCause(set, lost, isLost, online))))
+        .toList();
+  }
+
+  /** Returns why a healthy replica cannot leave its OSD, if it cannot. */
+  public Optional<Obstacle> obstacleToMove(ReplicaSet set, NodeId from) {
+    return rules.successors(set, from::equals, targets(from::equals)).stream()
+            .anyMatch(
+                t ->
+                    t.hasRoom()
+                        && ReplicaSetPlacement.fits(t, set, view.sets().stream(), this::bytes))
+        ? Optional.empty()
+        : Optional.of(obstacle(set, from, targetCause(set, from::equals)));
+  }
+
+  /**
+   * Returns the hosts to which a set would move a replica in order to keep the host rule; none if
+   * it keeps the rule.
+   */
+  public List<String> separatingHosts(ReplicaSet set) {
+    return rules.hosts().apply(set).overloadedHosts(set).isEmpty()
+        ? List.of()
+        : rules.successors(set, osd -> false, targets(osd -> false)).stream()
+            .map(NodeRegistration::host)
+            .distinct()
+            .sorted()
+            .toList();
+  }
+
+  private Cause repairCause(
+      ReplicaSet set, NodeId lost, Predicate<NodeId> isLost, List<NodeRegistration> online) {
+    if (set.keepers().spare(ReplicaSetPlacement.nodes(online)::contains) < 0) {
+      return Cause.NO_QUORUM;
+    }
+    return rules.sites(set).isCutOff(lost, online) ? Cause.SITE_OFFLINE : targetCause(set, isLost);
+  }
+
+  private Cause targetCause(ReplicaSet set, Predicate<NodeId> leaves) {
+    List<NodeRegistration> targets = targets(leaves);
+    if (rules.allowed(set, targets).stream().allMatch(t -> set.storesBlocks(t.node()))) {
+      return Cause.NO_OSD;
+    }
+    return rules.successors(set, leaves, targets).isEmpty() ? Cause.NO_HOST : Cause.NO_SPACE;
+  }
+
+  private Obstacle obstacle(ReplicaSet set, NodeId osd, Cause cause) {
+    return new Obstacle(
+        set.number(),
+        cause,
+        bytes(set),
+        view.service(osd)
+            .map(s -> s.record().host())
+            .filter(host -> !rules.hosts().apply(set).overloadedHosts(set).contains(host)));
+  }
+
+  private List<NodeRegistration> targets(Predicate<NodeId> leaves) {
+    return online(
+        s -> !s.drains() && s.record().storageFault().isEmpty() && !leaves.test(s.record().node()));
+  }
+
+  private List<NodeRegistration> online(Predicate<RegisteredNode> selected) {
+    return view.online(Role.OSD).stream().filter(selected).map(RegisteredNode::record).toList();
+  }
+
+  private long bytes(ReplicaSet set) {
+    return bytesBySet.getOrDefault(set.number(), 0L);
+  }
+}
