@@ -28,23 +28,28 @@ class Floor:
     benchmark: str
     figure: str
     floor: float
+    is_upper_bound: bool
     values: list = field(default_factory=list)
     failed: bool = False
 
     def holds(self):
-        return not self.failed and statistics.median(self.values) >= self.floor
+        if self.failed:
+            return False
+        median = statistics.median(self.values)
+        return median <= self.floor if self.is_upper_bound else median >= self.floor
 
     def describe(self):
         if self.failed:
             return f"FAILED  {self.benchmark}: {self.figure} was not measured"
         runs = "" if len(self.values) == 1 else ", median of " + ", ".join(f"{value:.3f}" for value in self.values)
         return (f"{'ok' if self.holds() else 'MISSED':6}  {self.benchmark}: {self.figure}"
-                f" {statistics.median(self.values):.3f} (floor {self.floor}{runs})")
+                f" {statistics.median(self.values):.3f} ({'at most' if self.is_upper_bound else 'floor'} {self.floor}{runs})")
 
 
 def read_floors(path):
     lines = [line for line in path.read_text().splitlines() if line.strip() and not line.startswith("#")]
-    return [Floor(row["group"], row["benchmark"], row["figure"], float(row["floor"]))
+    return [Floor(row["group"], row["benchmark"], row["figure"], float(row["floor"].removeprefix("<=")),
+                  row["floor"].startswith("<="))
             for row in csv.DictReader(lines, delimiter="\t")]
 
 
@@ -93,8 +98,8 @@ def main():
         floors = read_floors(options.file)
     except OSError as error:
         parser.error(f"cannot read {options.file}: {error.strerror}")
-    except (KeyError, TypeError, ValueError):
-        parser.error(f"{options.file} needs the tab-separated columns group, benchmark, figure and floor (a number)")
+    except (AttributeError, KeyError, ValueError):
+        parser.error(f"{options.file} needs the tab-separated columns group, benchmark, figure and floor (N or <=N)")
     known = sorted({floor.group for floor in floors})
     for group in options.groups:
         if group not in known and not (group == "all" and known):

@@ -12,6 +12,7 @@ import io.troupe.bench.metadatareplication.MetadataReplicationBench;
 import io.troupe.bench.mount.FileCountScalingBench;
 import io.troupe.bench.mount.MountBench;
 import io.troupe.bench.objects.ObjectStoreBench;
+import io.troupe.bench.scale.ScaleBench;
 import io.troupe.bench.smb.SmbConformanceBench;
 import io.troupe.bench.snapshots.SnapshotBench;
 import io.troupe.bench.stream.ObjectStreamBench;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Command;
     footer = {
       "  compare    Compares Troupe with other file systems, or two builds of Troupe.",
       "  striping   Measures how much faster one program gets with more OSDs.",
-      "  floors     Runs compare and striping, and checks bench/floors.tsv."
+      "  floors     Runs the benchmarks in bench/floors.tsv, and checks their floors."
     },
     subcommands = {
       LsmCommitBench.class,
@@ -48,6 +49,7 @@ import picocli.CommandLine.Command;
       SnapshotBench.class,
       ErasureCodeBench.class,
       WanBench.class,
+      ScaleBench.class,
       SmbConformanceBench.class,
       FaultInjectionBench.class
     })

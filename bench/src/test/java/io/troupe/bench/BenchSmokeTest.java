@@ -171,4 +171,17 @@ final class BenchSmokeTest {
     assertThat(rows).hasSize(6);
     assertCompared(rows, "1 MRC", "3 MRCs");
   }
+
+  @Test
+  void runsScaleBenchmark() throws IOException {
+    Path json = dir.resolve("figures.json");
+
+    assertThat(BenchMain.run("scale", "--labs", "10", "--only=any", "--json", json.toString()))
+        .isZero();
+
+    Config figures = ConfigFactory.parseFile(json.toFile()).getConfig("ratios");
+    assertThat(figures.getDouble("\"labs with two copies on a host\"")).isZero();
+    assertThat(figures.getDouble("\"lowest df / what fits\"")).isGreaterThan(0.9);
+    assertThat(figures.getDouble("\"highest df / what fits\"")).isLessThan(1.05);
+  }
 }

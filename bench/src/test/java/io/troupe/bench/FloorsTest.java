@@ -99,4 +99,16 @@ final class FloorsTest {
 
     assertThat(python("-c", program).output()).isEqualTo("2.0");
   }
+
+  @ParameterizedTest
+  @CsvSource({"0.5, 0", "1.05, 0", "1.06, 1"})
+  void anUpperBoundFailsAboveItsValue(String ratio, int status) throws Exception {
+    Files.writeString(dir.resolve("bench/floors.tsv"), FLOORS + "upper\tthird\ta\t<=1.05\n");
+    Files.writeString(dir.resolve("ratios"), (ratio + " 0\n").repeat(3));
+
+    Outcome outcome = python("bench/scripts/floors.py", "upper");
+
+    assertThat(outcome.status()).isEqualTo(status);
+    assertThat(outcome.output()).contains("at most 1.05");
+  }
 }

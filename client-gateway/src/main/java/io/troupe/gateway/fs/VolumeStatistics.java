@@ -6,7 +6,7 @@ import io.troupe.actors.quota.Quota;
 /**
  * The result of {@code statfs(2)}.
  *
- * @param totalBytes the capacity of the online OSDs, less the copies or parity of files in the root
+ * @param totalBytes the file data that the online OSDs can hold, with the redundancy of the root
  *     directory
  * @param freeBytes the unused part of that capacity
  * @param inodes the number of inodes in use

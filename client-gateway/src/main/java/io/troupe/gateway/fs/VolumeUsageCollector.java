@@ -2,16 +2,14 @@ package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 
-import io.troupe.actors.directory.NodeRegistration;
-import io.troupe.actors.directory.RegisteredNode;
-import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.UsableSpace;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.VolumeUsage;
-import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Account;
@@ -25,11 +23,10 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -48,6 +45,11 @@ final class VolumeUsageCollector {
   private final MetadataRpcClient mrc;
   private final Timer timer;
   private final Map<PartitionId, VolumeUsage> lastKnown = new HashMap<>();
+
+  private record Projection(UsableSpace space, long totalBytes, long freeBytes) {}
+
+  /** Kept because some programs call statfs for every file. */
+  private Optional<Projection> lastProjection = Optional.empty();
 
   /** A refresh that has exceeded its timeout. Until it ends, statfs uses the cached view. */
   private CompletableFuture<Done> overdueRefresh = CompletableFuture.completedFuture(Done.DONE);
@@ -117,21 +119,34 @@ final class VolumeUsageCollector {
     return map(
         s,
         usages -> {
-          Set<NodeId> excluded =
-              usages.stream().flatMap(u -> u.excludedOsds().stream()).collect(Collectors.toSet());
-          List<NodeRegistration> osds =
-              cluster.view().online(Role.OSD).stream()
-                  .map(RegisteredNode::record)
-                  .filter(osd -> !excluded.contains(osd.node()))
-                  .toList();
-          Redundancy redundancy = redundancy(usages);
+          Projection space = project(usages);
           return new VolumeStatistics(
-              UsableSpace.of(
-                  redundancy, osds.stream().map(NodeRegistration::capacityBytes).toList()),
-              UsableSpace.of(redundancy, osds.stream().map(NodeRegistration::freeBytes).toList()),
+              Math.max(space.totalBytes(), space.freeBytes()),
+              space.freeBytes(),
               usages.stream().mapToLong(VolumeUsage::inodes).sum(),
               Long.MAX_VALUE);
         });
+  }
+
+  private Projection project(List<VolumeUsage> usages) {
+    ClusterView view = cluster.view();
+    PlacementScope scope =
+        new PlacementScope(
+            usages.stream().flatMap(u -> u.excludedOsds().stream()).distinct().toList(),
+            List.of(),
+            List.of());
+    UsableSpace space =
+        new UsableSpace(
+            view,
+            scope,
+            redundancy(usages),
+            view.volume(volume).map(v -> v.policy().striping().width()).orElse(1));
+    Projection projection =
+        lastProjection
+            .filter(last -> last.space().equals(space))
+            .orElseGet(() -> new Projection(space, space.totalBytes(), space.freeBytes()));
+    lastProjection = Optional.of(projection);
+    return projection;
   }
 
   /** Returns the redundancy of new files in the root directory. */

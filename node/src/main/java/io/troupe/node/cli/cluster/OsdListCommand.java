@@ -3,6 +3,7 @@ package io.troupe.node.cli.cluster;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.UsableSpace;
@@ -92,7 +93,13 @@ final class OsdListCommand implements Callable<Integer> {
             .map(ReplicaSet::redundancy)
             .distinct()
             .sorted(Comparator.comparingInt(Redundancy::number))
-            .map(r -> ", %s usable with %s".formatted(ByteSize.format(UsableSpace.of(r, free)), r))
+            .map(
+                r ->
+                    ", %s usable with %s"
+                        .formatted(
+                            ByteSize.format(
+                                new UsableSpace(view, PlacementScope.ALL, r, 1).freeBytes()),
+                            r))
             .collect(Collectors.joining());
   }
 }

@@ -1,0 +1,65 @@
+package io.troupe.bench.scale;
+
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigValueFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bench scale}. Each scenario returns named figures, which {@code floors.tsv} can bound. */
+@Command(
+    name = "scale",
+    description =
+        "Runs the real planner and file placement on simulated disks and a simulated clock.",
+    mixinStandardHelpOptions = true)
+public final class ScaleBench implements Callable<Integer> {
+  @Option(
+      names = "--labs",
+      paramLabel = "N",
+      description = "the number of random home labs (default: ${DEFAULT-VALUE})")
+  private int labs = 200;
+
+  @Option(
+      names = "--json",
+      paramLabel = "FILE",
+      description = "also write the results to this file")
+  private @Nullable Path json;
+
+  /** Passed by {@code bench floors}. The scenarios need no disk, and all of them always run. */
+  @Option(
+      names = {"--dir", "--only"},
+      hidden = true)
+  List<String> ignored = new ArrayList<>();
+
+  @Override
+  public Integer call() throws IOException {
+    if (labs < 1) {
+      System.err.println("--labs must be at least 1, not " + labs);
+      return 2;
+    }
+    Map<String, Double> figures = new LinkedHashMap<>();
+    figures.putAll(print(labs + " home labs", HomeLabScenario.measure(labs)));
+    if (json != null) {
+      Files.writeString(
+          json,
+          ConfigValueFactory.fromAnyRef(
+                  Map.of("benchmark", "scale", "simulated", true, "ratios", figures))
+              .render(ConfigRenderOptions.concise().setFormatted(true)));
+    }
+    return 0;
+  }
+
+  private static Map<String, Double> print(String scenario, Map<String, Double> figures) {
+    System.out.println(scenario + " (simulated)");
+    figures.forEach((name, value) -> System.out.printf("  %-42s %8.3f%n", name, value));
+    return figures;
+  }
+}
