@@ -1,5 +1,6 @@
 package io.troupe.actors.directory;
 
+import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.NodeLabels;
@@ -27,6 +28,35 @@ public record PlacementScope(
             .filter(set -> !policies.placementOfSet(set).equals(placement))
             .toList(),
         sitesOf(policies, placement));
+  }
+
+  /**
+   * Combines the answers of a volume's partitions. One that is silent or of an older release
+   * restricts nothing.
+   */
+  public static PlacementScope reportedBy(List<VolumeUsage> usages) {
+    return new PlacementScope(
+        usages.stream().flatMap(u -> u.excludedOsds().stream()).distinct().toList(),
+        usages.stream().flatMap(u -> u.excludedSets().stream()).distinct().toList(),
+        usages.stream()
+            .map(VolumeUsage::sites)
+            .filter(s -> !s.isEmpty())
+            .findFirst()
+            .orElse(List.of()));
+  }
+
+  public VolumeUsage addTo(VolumeUsage usage) {
+    return new VolumeUsage(
+        usage.inodes(),
+        usage.usedBytes(),
+        usage.rootRedundancy(),
+        excludedOsds,
+        excludedSets,
+        sites);
+  }
+
+  public PlacementScope withExcludedOsds(List<NodeId> osds) {
+    return new PlacementScope(osds, excludedSets, sites);
   }
 
   /** Returns the {@link #sites} of a {@link VolumePolicyNames#placement}. */

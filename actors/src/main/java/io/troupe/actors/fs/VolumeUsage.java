@@ -10,17 +10,19 @@ import java.util.List;
  * @param rootRedundancy the root directory's {@link Redundancy#number} for new files; 0 for the
  *     volume's, and in partitions without the root
  * @param excludedOsds those that the volume cannot use: by their site or labels, or as caches
+ * @param excludedSets the replica sets of other placement policies
+ * @param sites the nodes of each site in the volume's list of sites
  */
 public record VolumeUsage(
     long inodes,
     long usedBytes,
     @AddedInLaterRelease int rootRedundancy,
-    @AddedInLaterRelease List<NodeId> excludedOsds) {
+    @AddedInLaterRelease List<NodeId> excludedOsds,
+    @AddedInLaterRelease List<Integer> excludedSets,
+    @AddedInLaterRelease List<List<NodeId>> sites) {
   public VolumeUsage {
     excludedOsds = List.copyOf(excludedOsds);
-  }
-
-  public VolumeUsage excluding(List<NodeId> osds) {
-    return new VolumeUsage(inodes, usedBytes, rootRedundancy, osds);
+    excludedSets = List.copyOf(excludedSets);
+    sites = List.copyOf(sites.stream().map(List::copyOf).toList());
   }
 }

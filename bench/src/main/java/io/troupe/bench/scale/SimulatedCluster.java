@@ -1,5 +1,4 @@
 package io.troupe.bench.scale;
-import io.troupe.actors.id.VolumeId;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
@@ -14,6 +13,7 @@ import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.RendezvousPlacement;
@@ -38,7 +38,7 @@ import java.util.stream.IntStream;
  */
 final class SimulatedCluster {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
-private static final Redundancy COPIES = new Redundancy(3);
+  private static final Redundancy COPIES = new Redundancy(3);
   private static final StripingPolicy UNSTRIPED = new StripingPolicy(1 << 20, 1);
   private static final DirServiceSettings SETTINGS =
       new DirServiceSettings(
@@ -116,7 +116,12 @@ private static final Redundancy COPIES = new Redundancy(3);
     while (written < limitBytes) {
       ClusterView view = dir.view();
       List<PlacementCandidates.Candidate> candidates =
-          new PlacementCandidates(view, ClusterPolicies.NONE, VOLUME, "", evaluator.weights(view, ClusterPolicies.NONE, ""))
+          new PlacementCandidates(
+                  view,
+                  ClusterPolicies.NONE,
+                  VOLUME,
+                  "",
+                  evaluator.weights(view, ClusterPolicies.NONE, ""))
               .list(COPIES.number());
       for (int i = 0; i < FILES_PER_TICK; i++) {
         Result<ReplicaLocationList> placed =

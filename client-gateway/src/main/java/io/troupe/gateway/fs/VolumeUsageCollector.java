@@ -130,11 +130,7 @@ final class VolumeUsageCollector {
 
   private Projection project(List<VolumeUsage> usages) {
     ClusterView view = cluster.view();
-    PlacementScope scope =
-        new PlacementScope(
-            usages.stream().flatMap(u -> u.excludedOsds().stream()).distinct().toList(),
-            List.of(),
-            List.of());
+    PlacementScope scope = PlacementScope.reportedBy(usages);
     UsableSpace space =
         new UsableSpace(
             view,
@@ -195,7 +191,9 @@ final class VolumeUsageCollector {
         TIMEOUT,
         () ->
             answer.complete(
-                Result.ok(lastKnown.getOrDefault(partition, new VolumeUsage(0, 0, 0, List.of())))));
+                Result.ok(
+                    lastKnown.getOrDefault(
+                        partition, new VolumeUsage(0, 0, 0, List.of(), List.of(), List.of())))));
     return answer;
   }
 }

@@ -445,7 +445,8 @@ class FakeSingleFileCluster extends StubClusterRpcClient implements ObjectIo {
       case VolumeCommand.Describe d ->
           now(Result.ok(description().withNoOtherOpener(!hasOtherOpener)));
       case VolumeCommand.GetAttributes g -> now(Result.ok(attributes()));
-      case VolumeCommand.GetUsage g -> now(Result.ok(new VolumeUsage(7, size, 0, List.of())));
+      case VolumeCommand.GetUsage g ->
+          now(Result.ok(new VolumeUsage(7, size, 0, List.of(), List.of(), List.of())));
       case VolumeCommand.ReportSize r -> {
         if (r.truncateEpoch() != epoch && pending.isPresent()) {
           var unused = truncating.thenCompose(before -> finishTruncate());

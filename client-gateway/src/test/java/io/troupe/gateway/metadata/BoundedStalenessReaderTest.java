@@ -99,7 +99,8 @@ final class BoundedStalenessReaderTest {
     private <T> CompletionStage<Result<T>> answer(boolean answers, long inodes) {
       return CompletableFuture.completedFuture(
           answers
-              ? (Result<T>) Result.ok(new VolumeUsage(inodes, 0, 0, List.of()))
+              ? (Result<T>)
+                  Result.ok(new VolumeUsage(inodes, 0, 0, List.of(), List.of(), List.of()))
               : Result.failed(Errno.EAGAIN, "not here"));
     }
 
@@ -149,7 +150,8 @@ final class BoundedStalenessReaderTest {
   void readsFromHomeMemberIfFreshEnough() {
     ages(Duration.ZERO, BOUND, Duration.ZERO);
 
-    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(1, 0, 0, List.of())));
+    assertThat(read())
+        .isEqualTo(Result.ok(new VolumeUsage(1, 0, 0, List.of(), List.of(), List.of())));
     assertThat(fakeMembers.asked).containsExactly("B");
   }
 
@@ -172,7 +174,8 @@ final class BoundedStalenessReaderTest {
     fakeMembers.master = false;
     fakeMembers.age.put(A, ANY);
 
-    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(0, 0, 0, List.of())));
+    assertThat(read())
+        .isEqualTo(Result.ok(new VolumeUsage(0, 0, 0, List.of(), List.of(), List.of())));
   }
 
   @Test
@@ -197,7 +200,8 @@ final class BoundedStalenessReaderTest {
     time.nanos += Duration.ofSeconds(30).toNanos();
     ages(Duration.ofSeconds(31), Duration.ofSeconds(32), Duration.ofSeconds(30));
 
-    assertThat(read()).isEqualTo(Result.ok(new VolumeUsage(2, 0, 0, List.of())));
+    assertThat(read())
+        .isEqualTo(Result.ok(new VolumeUsage(2, 0, 0, List.of(), List.of(), List.of())));
 
     ages(Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1));
     time.waits = true;

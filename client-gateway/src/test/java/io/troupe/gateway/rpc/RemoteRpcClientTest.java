@@ -166,7 +166,7 @@ final class RemoteRpcClientTest {
   }
 
   private static Result<VolumeUsage> usageOf(FakeNode node) {
-    return Result.ok(new VolumeUsage(node.number, 0, 0, List.of()));
+    return Result.ok(new VolumeUsage(node.number, 0, 0, List.of(), List.of(), List.of()));
   }
 
   private static <T> T get(CompletionStage<T> stage) {

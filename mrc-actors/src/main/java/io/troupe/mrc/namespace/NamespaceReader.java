@@ -273,7 +273,15 @@ public final class NamespaceReader {
     return tables
         .head()
         .<Result<VolumeUsage>>map(
-            h -> Result.ok(new VolumeUsage(h.inodes(), h.usedBytes(), rootRedundancy, List.of())))
+            h ->
+                Result.ok(
+                    new VolumeUsage(
+                        h.inodes(),
+                        h.usedBytes(),
+                        rootRedundancy,
+                        List.of(),
+                        List.of(),
+                        List.of())))
         .orElse(Result.failed(Errno.ENOENT, "the volume is not initialized"));
   }
 

@@ -3,6 +3,7 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.cache.CacheOsds;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import java.util.List;
@@ -30,5 +31,12 @@ public final class ExcludedOsds {
                 .avoided(partition.number() == 0 && redundancy == 1).stream())
         .distinct()
         .toList();
+  }
+
+  /** Returns the volume's scope without the OSDs of {@link #of}. */
+  public static PlacementScope scope(
+      ClusterView view, ClusterPolicies policies, PartitionId partition, int rootRedundancy) {
+    return PlacementScope.of(view, policies, partition.volume())
+        .withExcludedOsds(of(view, policies, partition, rootRedundancy));
   }
 }

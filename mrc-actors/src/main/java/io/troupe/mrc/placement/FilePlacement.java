@@ -1,10 +1,9 @@
 package io.troupe.mrc.placement;
 
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.fs.ReplicaLocationList;
-import io.troupe.actors.id.NodeId;
-import java.util.List;
 
 /** Chooses the OSDs for a new file's data from the current cluster state. */
 @FunctionalInterface
@@ -25,8 +24,8 @@ public interface FilePlacement {
     return 0;
   }
 
-  /** Returns the OSDs that lack a label that the volume requires. */
-  default List<NodeId> excludedOsds(int rootRedundancy) {
-    return List.of();
+  /** Returns the OSDs and sets whose space counts for the volume. */
+  default PlacementScope scope(int rootRedundancy) {
+    return PlacementScope.ALL;
   }
 }

@@ -3,7 +3,9 @@ package io.troupe.mrc.placement;
 import io.troupe.actors.cache.CacheOsds;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.HostRule;
 import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
@@ -16,7 +18,6 @@ import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.PlacementWeights;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -65,10 +66,16 @@ public record PlacementCandidates(
             .filter(avoidedCaches().negate())
             .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weights.of(s.node())))
             .toList()
-        : view.sets().stream()
-            .filter(set -> !set.begins() && matches(set, replicas))
-            .flatMap(set -> candidate(set).stream())
-            .toList();
+        : setsForNewFiles(replicas).stream().map(this::candidate).toList();
+  }
+
+  private List<ReplicaSet> setsForNewFiles(int replicas) {
+    return HostRule.of(view, weights::allows, PlacementScope.sitesOf(policies, placement))
+        .forNewFiles(
+            view.sets().stream()
+                .filter(set -> !set.begins() && matches(set, replicas) && view.spare(set) >= 0)
+                .toList(),
+            view.volume(volume).map(v -> v.policy().striping().width()).orElse(1));
   }
 
   /** Whether data on this OSD or set has the given {@link Redundancy#number} and may stay there. */
@@ -104,24 +111,18 @@ public record PlacementCandidates(
         && policies.placementOfSet(set.number()).equals(placement);
   }
 
-  /**
-   * A set needs a majority online. Each write goes to all replicas, so the set has their lowest
-   * free space and weight.
-   */
-  private Optional<Candidate> candidate(ReplicaSet set) {
+  /** Each write goes to all replicas, so the set has their lowest free space and weight. */
+  private Candidate candidate(ReplicaSet set) {
     List<NodeRegistration> online =
         set.keepers().members().stream()
             .flatMap(n -> view.service(n).stream())
             .filter(RegisteredNode::online)
             .map(RegisteredNode::record)
             .toList();
-    if (2 * online.size() <= set.keepers().members().size()) {
-      return Optional.empty();
-    }
     List<NodeRegistration> storing =
         online.stream().filter(s -> !set.witnesses().contains(s.node())).toList();
     long free = storing.stream().mapToLong(NodeRegistration::freeBytes).min().orElse(0);
     double weight = storing.stream().mapToDouble(s -> weights.of(s.node())).min().orElse(0);
-    return Optional.of(new Candidate(set.osd(), free, Math.max(weight, LAST_RESORT_WEIGHT)));
+    return new Candidate(set.osd(), free, Math.max(weight, LAST_RESORT_WEIGHT));
   }
 }

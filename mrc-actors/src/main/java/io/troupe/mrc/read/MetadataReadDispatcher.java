@@ -1,12 +1,11 @@
 package io.troupe.mrc.read;
 
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.NamespaceReader;
-import java.util.List;
 import java.util.function.IntFunction;
 
 /** Answers read-only commands from one partition's records. */
@@ -14,14 +13,12 @@ public final class MetadataReadDispatcher {
   private MetadataReadDispatcher() {}
 
   /**
-   * Answers any read except lookups and listings, which may span partitions; see {@link
-   * DirectoryEntryResolver}.
+   * Answers any read except lookups and listings, which may span partitions.
    *
-   * @param excludedOsds by the root directory's redundancy; see {@link
-   *     io.troupe.actors.fs.VolumeUsage#excludedOsds}
+   * @param scope by the root directory's redundancy
    */
   public static void answer(
-      VolumeCommand.Read read, NamespaceReader namespace, IntFunction<List<NodeId>> excludedOsds) {
+      VolumeCommand.Read read, NamespaceReader namespace, IntFunction<PlacementScope> scope) {
     switch (read) {
       case VolumeCommand.GetAttributes c -> c.replyTo().tell(namespace.attributes(c.inode()));
       case VolumeCommand.Describe c -> c.replyTo().tell(namespace.describe(c.inode()));
@@ -29,9 +26,7 @@ public final class MetadataReadDispatcher {
       case VolumeCommand.GetXattr c -> c.replyTo().tell(namespace.xattr(c.inode(), c.name()));
       case VolumeCommand.ListXattrs c -> c.replyTo().tell(namespace.xattrs(c.inode()));
       case VolumeCommand.GetUsage c ->
-          c.replyTo()
-              .tell(
-                  namespace.usage().map(u -> u.excluding(excludedOsds.apply(u.rootRedundancy()))));
+          c.replyTo().tell(namespace.usage().map(u -> scope.apply(u.rootRedundancy()).addTo(u)));
       case VolumeCommand.GetProtection c ->
           c.replyTo().tell(namespace.protection(c.inode(), c.name()));
       case VolumeCommand.GetReservation c ->

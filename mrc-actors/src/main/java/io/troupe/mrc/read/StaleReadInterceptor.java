@@ -1,8 +1,8 @@
 package io.troupe.mrc.read;
 
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Reader;
@@ -13,7 +13,6 @@ import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.placement.ExcludedOsds;
 import io.troupe.sharding.ClusterViewCache;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -151,9 +150,7 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
       boolean isFresh = newest || replicaStalenessTracker.isWithin(relaxed.maxAge().toNanos(), at);
       if (isFresh || relaxed.maxAge().equals(VolumeCommand.Relaxed.ANY_AGE)) {
         answer(
-            relaxed,
-            new NamespaceReader(partition, records.at(now)),
-            root -> excludedOsds(context, root));
+            relaxed, new NamespaceReader(partition, records.at(now)), root -> scope(context, root));
       } else {
         relaxed.refuse(Errno.EAGAIN, "partition " + partition + " may be stale on this node");
       }
@@ -165,16 +162,14 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
     }
   }
 
-  private List<NodeId> excludedOsds(TypedActorContext<VolumeCommand> context, int rootRedundancy) {
+  private PlacementScope scope(TypedActorContext<VolumeCommand> context, int rootRedundancy) {
     ClusterViewCache cluster = ClusterViewCache.get(context.asJava().getSystem());
-    return ExcludedOsds.of(cluster.view(), cluster.policies(), partition, rootRedundancy);
+    return ExcludedOsds.scope(cluster.view(), cluster.policies(), partition, rootRedundancy);
   }
 
   /** Answers a read, unless it hits a transaction's lock, which only the master can resolve. */
   private void answer(
-      VolumeCommand.Relaxed relaxed,
-      NamespaceReader namespace,
-      IntFunction<List<NodeId>> excludedOsds) {
+      VolumeCommand.Relaxed relaxed, NamespaceReader namespace, IntFunction<PlacementScope> scope) {
     Predicate<Result<?>> held =
         result -> {
           boolean isHeld = result instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;
@@ -194,7 +189,7 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
               namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),
               c.replyTo(),
               held);
-      default -> MetadataReadDispatcher.answer(relaxed.read(), namespace, excludedOsds);
+      default -> MetadataReadDispatcher.answer(relaxed.read(), namespace, scope);
     }
   }
 

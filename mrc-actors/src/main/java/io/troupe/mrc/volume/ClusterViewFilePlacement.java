@@ -4,12 +4,12 @@ import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
@@ -91,8 +91,9 @@ final class ClusterViewFilePlacement implements FilePlacement {
   }
 
   @Override
-  public List<NodeId> excludedOsds(int rootRedundancy) {
-    return ExcludedOsds.of(dirViewCache.view(), dirViewCache.policies(), partition, rootRedundancy);
+  public PlacementScope scope(int rootRedundancy) {
+    return ExcludedOsds.scope(
+        dirViewCache.view(), dirViewCache.policies(), partition, rootRedundancy);
   }
 
   private int defaultRedundancy(ClusterView view, ClusterPolicies policies) {

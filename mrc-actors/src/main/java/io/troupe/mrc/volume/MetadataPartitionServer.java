@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+
 import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.ClusterFeature;
@@ -463,7 +464,7 @@ final class MetadataPartitionServer {
           parents.start();
         }
       } else {
-        MetadataReadDispatcher.answer(read, namespace, placement::excludedOsds);
+        MetadataReadDispatcher.answer(read, namespace, placement::scope);
       }
     }
   }

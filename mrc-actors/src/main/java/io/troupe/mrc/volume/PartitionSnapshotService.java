@@ -2,6 +2,7 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.directory.NetworkDistance;
+import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -174,7 +175,9 @@ final class PartitionSnapshotService {
                     snapshot.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),
                     c.replyTo(),
                     found -> false);
-            default -> MetadataReadDispatcher.answer(request.read(), namespace, root -> List.of());
+            default ->
+                MetadataReadDispatcher.answer(
+                    request.read(), namespace, root -> PlacementScope.ALL);
           }
         });
   }

@@ -345,7 +345,9 @@ class NamespaceModelTest {
                   .toList());
       assertThat(namespace.usage())
           .isEqualTo(
-              Result.ok(new VolumeUsage(model.nodes.size(), model.usedBytes(), 0, List.of())));
+              Result.ok(
+                  new VolumeUsage(
+                      model.nodes.size(), model.usedBytes(), 0, List.of(), List.of(), List.of())));
     }
 
     private void assertSameEntries(NamespaceReader namespace, long inode, ModelFileSystem.Node n) {
