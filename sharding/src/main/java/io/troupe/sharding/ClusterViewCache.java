@@ -94,7 +94,8 @@ public final class ClusterViewCache implements Extension {
   }
 
   /**
-   * The known voting members of the DIR; empty if they are unknown or the DIR is not replicated.
+   * The known voting members of the DIR; empty if they are unknown. An unreplicated DIR is listed
+   * only on its own node.
    */
   public List<NodeId> dirMembers() {
     return view().keepers().map(PartitionRecord::members).orElse(lastKnownDirMembers);

@@ -97,6 +97,7 @@ public final class Entities {
   private final AtomicLong lastViewRefresh =
       new AtomicLong(System.nanoTime() - VIEW_REFRESH_INTERVAL.toNanos());
   private final MasterLocationCache masters = new MasterLocationCache(System::nanoTime);
+  private volatile Optional<ActorRef<DirRequestRelay.Request>> dirRelay = Optional.empty();
   private volatile Optional<ActorRef<LeaseNodeCommand>> leaseNode = Optional.empty();
   private final Optional<RemoteSystemActorRouter<ShardingEnvelope<VolumeCommand>>> volumes;
   private final Optional<RemoteSystemActorRouter<ShardingEnvelope<FileCommand>>> files;
@@ -144,6 +145,7 @@ public final class Entities {
         entities.proxy(system, type);
       }
     }
+    entities.dirRelay = Optional.of(DirRequestRelay.start(system, entities));
     ActorRef<NodeHeartbeatActor.Command> heartbeat =
         system.systemActorOf(
             Behaviors.supervise(
@@ -244,6 +246,7 @@ public final class Entities {
             .withActiveEntityLimit(hosting.maxActive())
             .withIdleEntityPassivation(
                 system.settings().config().getDuration("troupe.node.passivate-after"));
+    AtomicBoolean isPlaced = new AtomicBoolean();
     String placeholder = ShardedEntityIds.placeholder(dirViewCache.self());
     Entity<M, ShardingEnvelope<M>> entity =
         entity(
@@ -251,7 +254,11 @@ public final class Entities {
                 hosting.type(),
                 context ->
                     context.getEntityId().equals(placeholder)
-                        ? Behaviors.<M>receiveMessage(any -> Behaviors.stopped())
+                        ? Behaviors.<M>receiveMessage(
+                            any -> {
+                              isPlaced.set(true);
+                              return Behaviors.stopped();
+                            })
                         : hosting.factory().apply(context))
             .withStopMessage(hosting.stopMessage())
             .withSettings(ClusterShardingSettings.create(system).withPassivationStrategy(bounded));
@@ -262,6 +269,11 @@ public final class Entities {
     // Pekko places a shard at its first message. That message may otherwise come during a failover,
     // and wait until the failed node is evicted and the shard coordinator has moved.
     send(hosting.type(), placeholder, hosting.stopMessage());
+    LocalShardStarter.startUnlessPlaced(
+        system,
+        region(hosting.type()).unsafeUpcast(),
+        ShardedEntityIds.shard(placeholder),
+        isPlaced::get);
   }
 
   private <M> void proxy(ActorSystem<?> system, EntityTypeKey<M> type) {
@@ -346,9 +358,17 @@ public final class Entities {
     leaseNode.ifPresent(node -> node.tell(command));
   }
 
-  /** Sends to the DIR's master; dropped if none is known. */
+  /**
+   * Sends to the DIR's master. If none is known, {@link DirRequestRelay} relays or drops the
+   * command.
+   */
   public void tell(DirServiceCommand command) {
-    dirMaster().ifPresent(node -> tell(node, command));
+    Optional<NodeId> master = dirMaster();
+    if (master.isPresent()) {
+      tell(master.get(), command);
+    } else if (isDirReplicated()) {
+      dirRelay.ifPresent(relay -> relay.tell(new DirRequestRelay.Request(command, false)));
+    }
   }
 
   /** Sends to a node's DIR entity, which refuses unless it is serving. */
@@ -608,7 +628,7 @@ public final class Entities {
   }
 
   /** The node that serves the DIR; empty if currently unknown. */
-  private Optional<NodeId> dirMaster() {
+  Optional<NodeId> dirMaster() {
     if (presence.isEmpty()) {
       return Optional.of(dirViewCache.self());
     }

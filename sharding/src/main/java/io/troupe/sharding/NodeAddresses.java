@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.Comparator;
 import org.apache.pekko.actor.ActorSelection;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.RootActorPath;
@@ -19,6 +20,11 @@ public final class NodeAddresses {
 
   /** The default port, as in application.conf. */
   public static final int PORT = 2551;
+
+  /** The order in which members take precedence. */
+  public static final Comparator<Address> ORDER =
+      Comparator.comparing((Address a) -> a.getHost().orElse(""))
+          .thenComparing(a -> a.getPort().orElse(0));
 
   private static final int MAX_PORT = 65_535;
 

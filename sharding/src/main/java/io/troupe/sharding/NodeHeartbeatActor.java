@@ -30,7 +30,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 final class NodeHeartbeatActor {
   sealed interface Command {}
 
-  record Beat() implements Command {}
+  /** Without a known master, a regular heartbeat is relayed, and a retry is not. */
+  record Beat(boolean isRetry) implements Command {}
 
   /** Sends a heartbeat immediately, for a caller that needs a fresh view. */
   record Refresh(ActorRef<Record> replyTo) implements Command {}
@@ -110,12 +111,13 @@ final class NodeHeartbeatActor {
               context.messageAdapter(Record.class, reply -> new WrappedReply(asUpdate(reply)));
           return Behaviors.withTimers(
               timers -> {
-                timers.startTimerWithFixedDelay(new Beat(), Duration.ZERO, interval);
+                timers.startTimerWithFixedDelay(new Beat(false), Duration.ZERO, interval);
                 return Behaviors.receive(Command.class)
                     .onMessage(
                         Beat.class,
                         beat -> {
-                          if (entities.knowsDirMaster()) {
+                          boolean knowsMaster = entities.knowsDirMaster();
+                          if (knowsMaster || !beat.isRetry()) {
                             entities.tell(
                                 beat(
                                     service,
@@ -123,9 +125,10 @@ final class NodeHeartbeatActor {
                                     report,
                                     measure(meter, dirViewCache),
                                     answers));
-                          } else {
+                          }
+                          if (!knowsMaster) {
                             timers.startSingleTimer(
-                                NO_MASTER_RETRY_DELAY, new Beat(), NO_MASTER_RETRY_DELAY);
+                                NO_MASTER_RETRY_DELAY, new Beat(true), NO_MASTER_RETRY_DELAY);
                           }
                           return Behaviors.same();
                         })

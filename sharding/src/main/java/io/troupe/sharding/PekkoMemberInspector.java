@@ -1,33 +1,64 @@
 package io.troupe.sharding;
 
+import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.remote.FailureDetectorRegistry;
 
 /** Determines the node id and reachability of Pekko cluster members. */
 public final class PekkoMemberInspector {
+  private static final String PROTOCOL_ROLE = "protocol.";
+
   private PekkoMemberInspector() {}
+
+  /** The cluster role that tells peers a node's protocol before they have a view from the DIR. */
+  public static String protocolRole() {
+    return PROTOCOL_ROLE + ProtocolVersions.NEWEST;
+  }
+
+  /** Whether the member supports a feature of release 0.4 or later. */
+  public static boolean supports(Member member, ClusterFeature feature) {
+    return member.getRoles().stream()
+        .filter(role -> role.startsWith(PROTOCOL_ROLE))
+        .anyMatch(
+            role -> feature.isEnabled(Integer.parseInt(role.substring(PROTOCOL_ROLE.length()))));
+  }
 
   /** The member's node id; empty if it is not a Troupe node. */
   public static Optional<NodeId> nodeOf(Member member) {
     return ShardOwnerResolver.nodeOf(member.getRoles());
   }
 
-  /**
-   * Whether the member is reachable. One that a peer has marked unreachable still is if this
-   * process reaches it, so a single broken link does not affect other nodes.
-   */
+  /** Whether this node can send to the member. */
   public static boolean isReachable(Cluster cluster, Member member) {
-    if (!cluster.state().getUnreachable().contains(member)) {
-      return true;
-    }
+    return isAlive(cluster, member) && linkTo(cluster, member) != PeerLinks.State.BROKEN;
+  }
+
+  /**
+   * Whether the member answers this node or the DIR, even if some peer has marked it unreachable.
+   */
+  public static boolean isAlive(Cluster cluster, Member member) {
+    boolean isMarked = cluster.state().getUnreachable().contains(member);
     FailureDetectorRegistry<Address> own = cluster.failureDetector();
-    return own.isMonitoring(member.address()) && own.isAvailable(member.address());
+    if (own.isMonitoring(member.address())) {
+      return !isMarked || own.isAvailable(member.address());
+    }
+    return switch (linkTo(cluster, member)) {
+      case ALIVE, BROKEN -> true;
+      case LOST -> false;
+      case UNKNOWN -> !isMarked;
+    };
+  }
+
+  private static PeerLinks.State linkTo(Cluster cluster, Member member) {
+    return PeerLinks.get(Adapter.toTyped(cluster.system())).stateOf(member);
   }
 
   /**

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -47,6 +48,8 @@ import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.sharding.typed.GetShardRegionState;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
+import org.apache.pekko.remote.RemoteActorRefProvider;
+import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 
 /**
  * A node in this JVM, with the shipped configuration but shorter timeouts. Its stub Replicas reply
@@ -82,27 +85,7 @@ final class ClusterNodeFixture implements AutoCloseable {
       int number, Set<Role> roles, Path data, int port, String overrides, String... seeds)
       throws InterruptedException {
     id = new NodeId(new UUID(0, number));
-    Config config =
-        ConfigFactory.parseString(overrides)
-            .withFallback(ConfigFactory.parseString(FASTER))
-            .withFallback(LsmPluginConfig.forDirectory(data.resolve("node" + number)))
-            .withFallback(ConfigFactory.parseFile(new File("../application.conf")))
-            .withFallback(ConfigFactory.defaultReference())
-            .resolve();
-    system =
-        ClusterMemberLifecycle.start(
-            new ClusterJoinSettings(
-                "127.0.0.1",
-                port,
-                id,
-                roles,
-                List.of(seeds),
-                List.of(),
-                ClusterIdentityStore.NONE,
-                config),
-            TlsContext.NONE,
-            LIMIT,
-            _ -> {});
+    system = join(number, roles, data, port, overrides, seeds);
     boolean started = false;
     try {
       DirServiceRole directory = new DirServiceRole(system);
@@ -130,6 +113,46 @@ final class ClusterNodeFixture implements AutoCloseable {
         leave();
       }
     }
+  }
+
+  /** Starts a member that hosts nothing. */
+  static ActorSystem<?> join(
+      int number, Set<Role> roles, Path data, int port, String overrides, String... seeds)
+      throws InterruptedException {
+    Config config =
+        ConfigFactory.parseString(overrides)
+            .withFallback(ConfigFactory.parseString(FASTER))
+            .withFallback(LsmPluginConfig.forDirectory(data.resolve("node" + number)))
+            .withFallback(ConfigFactory.parseFile(new File("../application.conf")))
+            .withFallback(ConfigFactory.defaultReference())
+            .resolve();
+    return ClusterMemberLifecycle.start(
+        new ClusterJoinSettings(
+            "127.0.0.1",
+            port,
+            new NodeId(new UUID(0, number)),
+            roles,
+            List.of(seeds),
+            List.of(),
+            ClusterIdentityStore.NONE,
+            config),
+        TlsContext.NONE,
+        LIMIT,
+        _ -> {});
+  }
+
+  /** Drops all messages to and from the other node. Needs Artery's test mode. */
+  @SuppressWarnings("deprecation") // Artery's test mode takes the commands of classic remoting
+  void breakLinkTo(ClusterNodeFixture other) {
+    var provider =
+        (RemoteActorRefProvider) ((ExtendedActorSystem) system.classicSystem()).provider();
+    provider
+        .transport()
+        .managementCommand(
+            new ThrottlerTransportAdapter.SetThrottle(
+                NodeAddresses.address(other.address()),
+                ThrottlerTransportAdapter.bothDirection(),
+                ThrottlerTransportAdapter.blackholeThrottleMode()));
   }
 
   private NodeRegistration describe(Set<Role> roles) {

@@ -29,14 +29,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.remote.RARP;
-import org.apache.pekko.remote.RemoteActorRefProvider;
-import org.apache.pekko.remote.transport.ThrottlerTransportAdapter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -243,7 +240,6 @@ final class MultiNodeClusterTest {
    * Artery never recovers here, as after an outage in which both sides have quarantined each other.
    */
   @Test
-  @SuppressWarnings("deprecation") // Artery's test mode takes the commands of classic remoting
   void nodeThatIsCutOffLearnsOfItsEvictionOverANewConnection() throws Exception {
     ClusterNodeFixture head = node(1, Set.of(Role.DIR));
     ClusterNodeFixture cutOff =
@@ -257,22 +253,14 @@ final class MultiNodeClusterTest {
                 .cluster()
                 .isPresent());
 
-    var provider =
-        (RemoteActorRefProvider) ((ExtendedActorSystem) cutOff.system.classicSystem()).provider();
-    provider
-        .transport()
-        .managementCommand(
-            new ThrottlerTransportAdapter.SetThrottle(
-                NodeAddresses.address(head.address()),
-                ThrottlerTransportAdapter.bothDirection(),
-                ThrottlerTransportAdapter.blackholeThrottleMode()));
+    cutOff.breakLinkTo(head);
 
     eventually("it is evicted", () -> !head.sees(2));
     eventually("it stops", cutOff::isTerminated);
     assertThat(head.isTerminated()).isFalse();
   }
 
-  /** All nodes still reach the DIR, so it evicts none. */
+  /** All nodes still reach the DIR, which restarts the one with the most quarantines. */
   @Test
   void nodeThatSeveralMembersHaveQuarantinedStopsInOrderToRejoin() throws Exception {
     String patient = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 15s";

@@ -2,7 +2,12 @@ package io.troupe.node.runtime;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.joining.ClusterIdentityStore;
 import java.io.IOException;
@@ -34,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * another cluster that now uses one of these addresses.
  *
  * <pre>
- *   peers       HOST:PORT of each member, followed by " gone" if this node last ran alone
+ *   peers       HOST:PORT of each member, and of departed ones followed by " gone"
  *   address     HOST:PORT of this node when it last ran
  *   cluster.id  a UUID
  *   fenced      UUID HOST:PORT of each node that troupe recover has excluded
@@ -200,17 +205,30 @@ final class ClusterPeerStore implements ClusterIdentityStore {
         isUp = m.status().equals(MemberStatus.up());
       }
     }
-    recordPeers(others, isUp);
+    ClusterView view = ClusterViewCache.get(Adapter.toTyped(cluster.system())).view();
+    List<String> dirNodes =
+        view.services().stream()
+            .map(RegisteredNode::record)
+            .filter(r -> r.has(Role.DIR))
+            .map(NodeRegistration::address)
+            .filter(a -> !a.equals(NodeAddresses.hostPort(cluster.selfAddress())))
+            .toList();
+    recordPeers(others, dirNodes, isUp);
   }
 
   /**
    * Records the current members.
    *
+   * @param dirNodes are kept after they have left, since any of them may form the cluster again
    * @param isMember false if this node is leaving or was evicted; it then sees no members, but
    *     needs their addresses to rejoin
    */
-  void recordPeers(List<String> others, boolean isMember) {
-    List<String> lines = others;
+  void recordPeers(List<String> others, List<String> dirNodes, boolean isMember) {
+    List<String> lines =
+        Stream.concat(
+                others.stream(),
+                dirNodes.stream().filter(a -> !others.contains(a)).map(a -> a + GONE))
+            .toList();
     if (others.isEmpty()) {
       // Keep departed peers, which may restart first, but mark them so that this node does not wait
       // for them.

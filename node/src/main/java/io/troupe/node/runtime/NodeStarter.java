@@ -23,6 +23,7 @@ import io.troupe.node.relay.ClientRequestDispatcher;
 import io.troupe.node.relay.RequestForwardingActor;
 import io.troupe.osd.OsdRole;
 import io.troupe.osd.store.ObjectStore;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.HostedEntitySpec;
 import io.troupe.sharding.NodeAddresses;
@@ -182,7 +183,8 @@ final class NodeStarter {
     Store store = LsmStores.get(system).store();
     if (roles.contains(Role.DIR)) {
       // Fail here if the DIR's state is corrupt, because its entity would retry the read forever.
-      var unused = LocalClusterCatalogReader.isEmpty(system);
+      ClusterViewCache.get(system)
+          .assumeDirMembers(LocalClusterCatalogReader.recordedMembers(system, data.node()));
     }
     store.setVolunteers(CallerRunsThread::tryEnqueueBlocking);
     boolean osd = roles.contains(Role.OSD);

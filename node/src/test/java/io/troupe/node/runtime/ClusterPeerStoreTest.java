@@ -15,8 +15,10 @@ final class ClusterPeerStoreTest {
 
   @Test
   void remembersPeersAfterLeaving() throws IOException {
-    new ClusterPeerStore(dir).recordPeers(List.of("10.0.0.2:2551", "10.0.0.3:2551"), true);
-    new ClusterPeerStore(dir).recordPeers(List.of(), false); // this node leaves or is evicted
+    new ClusterPeerStore(dir)
+        .recordPeers(List.of("10.0.0.2:2551", "10.0.0.3:2551"), List.of(), true);
+    new ClusterPeerStore(dir)
+        .recordPeers(List.of(), List.of(), false); // this node leaves or is evicted
 
     assertThat(new ClusterPeerStore(dir).read()).containsExactly("10.0.0.2:2551", "10.0.0.3:2551");
     assertThat(new ClusterPeerStore(dir).formerMembers()).isEmpty();
@@ -24,14 +26,14 @@ final class ClusterPeerStoreTest {
 
   @Test
   void marksPeersThatLeftFirst() throws IOException {
-    new ClusterPeerStore(dir).recordPeers(List.of("10.0.0.2:2551"), true);
-    new ClusterPeerStore(dir).recordPeers(List.of(), true);
-    new ClusterPeerStore(dir).recordPeers(List.of(), true);
+    new ClusterPeerStore(dir).recordPeers(List.of("10.0.0.2:2551"), List.of(), true);
+    new ClusterPeerStore(dir).recordPeers(List.of(), List.of(), true);
+    new ClusterPeerStore(dir).recordPeers(List.of(), List.of(), true);
 
     assertThat(new ClusterPeerStore(dir).read()).containsExactly("10.0.0.2:2551");
     assertThat(new ClusterPeerStore(dir).formerMembers()).containsExactly("10.0.0.2:2551");
 
-    new ClusterPeerStore(dir).recordPeers(List.of("10.0.0.2:2551"), true);
+    new ClusterPeerStore(dir).recordPeers(List.of("10.0.0.2:2551"), List.of(), true);
     assertThat(new ClusterPeerStore(dir).formerMembers()).isEmpty();
   }
 
@@ -59,5 +61,13 @@ final class ClusterPeerStoreTest {
     Files.delete(dir.resolve(ClusterPeerStore.CLUSTER)); // as when moving to another cluster
 
     assertThat(new ClusterPeerStore(dir).discoveryAddresses()).isEmpty();
+  }
+
+  @Test
+  void keepsTheAddressOfADirNodeThatHasLeft() throws IOException {
+    new ClusterPeerStore(dir).recordPeers(List.of("b:1"), List.of("b:1", "c:1"), true);
+
+    assertThat(new ClusterPeerStore(dir).read()).containsExactly("b:1", "c:1");
+    assertThat(new ClusterPeerStore(dir).formerMembers()).containsExactly("c:1");
   }
 }

@@ -3,8 +3,10 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.pekko.LsmStores;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -53,6 +55,20 @@ public final class LocalClusterCatalogReader {
    */
   public static boolean isEmpty(ActorSystem<?> system) {
     return read(system).isEmpty();
+  }
+
+  /**
+   * The DIR's members when this node last ran; empty if it knows of no DIR.
+   *
+   * @throws IllegalStateException if the store cannot be read
+   */
+  public static List<NodeId> recordedMembers(ActorSystem<?> system, NodeId self) {
+    List<NodeId> unreplicated = isEmpty(system) ? List.of() : List.of(self);
+    return new DirServiceMemberListStore(LsmStores.get(system).store())
+        .known()
+        .filter(DirServiceMemberList::formed)
+        .map(DirServiceMemberList::nodes)
+        .orElse(unreplicated);
   }
 
   /** This node's replica of the catalog, in which all nodes count as offline. */

@@ -2,7 +2,9 @@ package io.troupe.sharding.downing;
 
 import com.typesafe.config.Config;
 import io.troupe.sharding.link.TcpLivenessProbe;
+import io.troupe.sharding.reachability.MonitoredPeer;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.Address;
@@ -15,14 +17,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * A failure detector for one member that combines heartbeats with a TCP probe ({@link
  * TcpLivenessProbe}). Heartbeats alone cannot distinguish a dead process from a starved one, so a
- * timeout that tolerates starvation would detect crashes late. Thread-safe.
+ * timeout that tolerates starvation would detect crashes late. A member that still answers the DIR
+ * stays available ({@link MonitoredPeer}). Thread-safe.
  */
 public final class KnockingDetector implements FailureDetector, FailureDetectorWithAddress {
   private final Duration probeAfter;
   private final Duration maxPause;
   private final Function<Address, TcpLivenessProbe> probes;
+  private final Consumer<MonitoredPeer> publisher;
   private final LongSupplier nanos;
   private @Nullable TcpLivenessProbe probe;
+  private @Nullable MonitoredPeer peer;
   private boolean hasHeartbeat;
   private long lastHeartbeatAt;
 
@@ -32,6 +37,7 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
         config.getDuration("knock-after"),
         config.getDuration("acceptable-heartbeat-pause"),
         a -> TcpLivenessProbe.of(a.getHost().orElseThrow(), a.getPort().orElseThrow()),
+        events::publish,
         System::nanoTime);
   }
 
@@ -45,26 +51,36 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
       Duration probeAfter,
       Duration maxPause,
       Function<Address, TcpLivenessProbe> probes,
+      Consumer<MonitoredPeer> publisher,
       LongSupplier nanos) {
     this.probeAfter = probeAfter;
     this.maxPause = maxPause;
     this.probes = probes;
+    this.publisher = publisher;
     this.nanos = nanos;
   }
 
   @Override
   public synchronized void setAddress(String address) {
-    probe = probes.apply(AddressFromURIString.parse(address));
+    Address parsed = AddressFromURIString.parse(address);
+    probe = probes.apply(parsed);
+    peer = new MonitoredPeer(parsed);
+    publisher.accept(peer);
   }
 
   @Override
   public synchronized boolean isAvailable() {
-    long silent = nanos.getAsLong() - lastHeartbeatAt;
+    long aliveAt = peer == null ? lastHeartbeatAt : peer.aliveAt().orElse(lastHeartbeatAt);
+    long aliveAfterHeartbeat = Math.max(0, aliveAt - lastHeartbeatAt);
+    long silent = nanos.getAsLong() - lastHeartbeatAt - aliveAfterHeartbeat;
     if (!hasHeartbeat || silent < probeAfter.toNanos()) {
       return true;
     }
+    // On a broken link, a refusal may come from a firewall.
     boolean refused =
-        probe != null && probe.outcomeSince(lastHeartbeatAt) == TcpLivenessProbe.Outcome.REFUSED;
+        aliveAfterHeartbeat < probeAfter.toNanos()
+            && probe != null
+            && probe.outcomeSince(lastHeartbeatAt) == TcpLivenessProbe.Outcome.REFUSED;
     return !refused && silent < maxPause.toNanos();
   }
 
@@ -75,7 +91,11 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
 
   @Override
   public synchronized void heartbeat() {
-    hasHeartbeat = true;
     lastHeartbeatAt = nanos.getAsLong();
+    // Pekko makes up the first heartbeat of a member that does not answer.
+    if (hasHeartbeat && peer != null) {
+      peer.recordHeartbeat(lastHeartbeatAt);
+    }
+    hasHeartbeat = true;
   }
 }

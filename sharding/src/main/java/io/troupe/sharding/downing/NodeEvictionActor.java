@@ -3,9 +3,11 @@ package io.troupe.sharding.downing;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PekkoMemberInspector;
+import io.troupe.sharding.joining.EvictionVoteEvent;
 import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.joining.InboundPeerContactEvent;
 import io.troupe.sharding.link.TcpLivenessProbe;
+import io.troupe.sharding.reachability.UnreachableMark;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -21,8 +24,6 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
-import org.apache.pekko.remote.UniqueAddress;
-import org.apache.pekko.remote.artery.QuarantinedEvent;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
 
 /**
@@ -45,12 +46,20 @@ final class NodeEvictionActor {
           context.setLoggerName(NodeEvictionActor.class);
           Cluster cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
           NodeEvictionPolicy rule = new NodeEvictionPolicy(cluster.selfAddress(), timeouts);
+          Duration pause =
+              context
+                  .getSystem()
+                  .settings()
+                  .config()
+                  .getDuration("pekko.cluster.failure-detector.acceptable-heartbeat-pause");
+          QuarantinePolicy quarantines =
+              new QuarantinePolicy(cluster.selfAddress(), pause.plus(timeouts.hostUnreachable()));
           Map<Address, TcpLivenessProbe> probes = new HashMap<>();
           for (Class<?> event :
               List.of(
                   ThisActorSystemQuarantinedEvent.class,
                   InboundPeerContactEvent.class,
-                  QuarantinedEvent.class)) {
+                  EvictionVoteEvent.class)) {
             context
                 .getSystem()
                 .classicSystem()
@@ -65,13 +74,17 @@ final class NodeEvictionActor {
                         Tick.class,
                         tick -> {
                           evictFenced(context, cluster);
-                          evictUnreachable(context, cluster, rule, probes);
+                          evictUnreachable(context, cluster, rule, quarantines, probes);
                           return Behaviors.same();
                         })
                     .onMessage(
-                        QuarantinedEvent.class,
-                        event -> {
-                          rule.onQuarantine(event.uniqueAddress(), System.nanoTime());
+                        EvictionVoteEvent.class,
+                        vote -> {
+                          List<NodeId> voters =
+                              ClusterViewCache.get(context.getSystem()).dirMembers();
+                          if (voters.isEmpty() || voters.contains(vote.voter())) {
+                            rule.onVote(vote.voter().toString(), System.nanoTime());
+                          }
                           return Behaviors.same();
                         })
                     .onMessage(
@@ -83,7 +96,6 @@ final class NodeEvictionActor {
                     .onMessage(
                         ThisActorSystemQuarantinedEvent.class,
                         event -> {
-                          rule.onQuarantine(event.remoteAddress(), System.nanoTime());
                           onQuarantined(context, cluster, rule, event.remoteAddress().address());
                           return Behaviors.same();
                         })
@@ -114,31 +126,34 @@ final class NodeEvictionActor {
       ActorContext<Object> context,
       Cluster cluster,
       NodeEvictionPolicy rule,
+      QuarantinePolicy quarantines,
       Map<Address, TcpLivenessProbe> probes) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(context.getSystem());
     List<NodeId> dirMembers = dirViewCache.dirMembers();
     List<NodeEvictionPolicy.Peer> peers = peers(cluster, dirViewCache, probes);
     int dirMemberCount = PekkoMemberInspector.dirMemberCount(cluster, dirMembers);
-    for (Address evicted : rule.toEvict(peers, dirMemberCount, System.nanoTime())) {
+    long now = System.nanoTime();
+    for (Address evicted : rule.toEvict(peers, dirMemberCount, now)) {
       context.getLog().warn("member={} event=taken-out reason=unreachable", evicted.hostPort());
       cluster.down(evicted);
     }
-    for (Address restarted :
-        rule.toRestart(
-            peers, dirMemberCount, process -> isMember(cluster, process), System.nanoTime())) {
-      context.getLog().warn("member={} event=taken-out reason=quarantine", restarted.hostPort());
-      cluster.down(restarted);
-    }
+    boolean decides = rule.decides(peers, dirMemberCount, now);
+    quarantines
+        .toRestart(quarantinesOf(cluster), peers, dirMemberCount, decides, now)
+        .ifPresent(
+            restarted -> {
+              context
+                  .getLog()
+                  .warn("member={} event=taken-out reason=quarantine", restarted.hostPort());
+              cluster.down(restarted);
+            });
   }
 
-  private static boolean isMember(Cluster cluster, UniqueAddress process) {
-    for (Member m : cluster.state().getMembers()) {
-      if (m.address().equals(process.address()) && m.uniqueAddress().longUid() == process.uid()) {
-        return List.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up())
-            .contains(m.status());
-      }
-    }
-    return false;
+  private static Set<QuarantinePolicy.Quarantine> quarantinesOf(Cluster cluster) {
+    return UnreachableMark.allOf(cluster).stream()
+        .filter(UnreachableMark::isPermanent)
+        .map(m -> new QuarantinePolicy.Quarantine(m.observer().address(), m.subject().address()))
+        .collect(Collectors.toSet());
   }
 
   /**
@@ -153,7 +168,7 @@ final class NodeEvictionActor {
     Set<Address> unreachable = new HashSet<>();
     for (Member m : cluster.state().getMembers()) {
       if (!m.status().equals(MemberStatus.down()) && !m.status().equals(MemberStatus.exiting())) {
-        boolean reachable = PekkoMemberInspector.isReachable(cluster, m);
+        boolean reachable = PekkoMemberInspector.isAlive(cluster, m);
         if (!reachable) {
           unreachable.add(m.address());
         }

@@ -1,18 +1,15 @@
 package io.troupe.sharding.downing;
 
+import io.troupe.sharding.NodeAddresses;
 import io.troupe.sharding.link.TcpLivenessProbe;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.remote.UniqueAddress;
 
 /**
  * Decides which members this node evicts, without clock or I/O.
@@ -30,28 +27,18 @@ import org.apache.pekko.remote.UniqueAddress;
  * other.
  */
 final class NodeEvictionPolicy {
-  private static final Comparator<Address> BY_ADDRESS =
-      Comparator.comparing((Address a) -> a.getHost().orElse(""))
-          .thenComparing(a -> a.getPort().orElse(0));
-
   /** A joining node makes contact twice a second. */
   private static final Duration CONTACT_TTL = Duration.ofSeconds(3);
 
-  /** Exceeds the time in which the DIR notices that a member is unreachable. */
-  private static final Duration DETECTION_MARGIN = Duration.ofSeconds(30);
-
   /** Exceeds the time in which all members learn that one of them is restarting. */
   private static final Duration RESTART_SPACING = Duration.ofSeconds(15);
-
-  /** The wait of a node with one quarantine. Long, so that a node with more goes clearly first. */
-  private static final Duration SINGLE_QUARANTINE_DELAY = Duration.ofSeconds(45);
 
   private final Address self;
   private final Timeouts timeouts;
   private final Map<Address, Long> unreachableSince = new HashMap<>();
 
-  /** By peer, since when a quarantine has lasted while this node had contact with the DIR. */
-  private final Map<UniqueAddress, Long> quarantinedSince = new HashMap<>();
+  /** By node id, when the vote of a DIR member that waits for admission expires. */
+  private final Map<String, Long> votes = new HashMap<>();
 
   /** The time until which this node is known not to be isolated. */
   private Optional<Long> connectedUntil = Optional.empty();
@@ -78,7 +65,7 @@ final class NodeEvictionPolicy {
    *
    * @param node the node id from its roles
    * @param isDirMember whether it is a DIR member
-   * @param reachable false if it is marked unreachable and this node cannot reach it either
+   * @param reachable whether it answers this node, directly or through a DIR member
    * @param probe the probe result, if it is unreachable
    */
   record Peer(
@@ -99,81 +86,11 @@ final class NodeEvictionPolicy {
   }
 
   /**
-   * Records a quarantine between this node and a process, in either direction. Pekko's remoting
-   * imposes one when a control connection is reset, and the two processes never talk again.
+   * Records the vote of a restarted DIR member. Pekko admits it only after all failed members are
+   * evicted, and the majority for that may need its vote.
    */
-  void onQuarantine(UniqueAddress process, long nowNanos) {
-    quarantinedSince.putIfAbsent(process, nowNanos);
-  }
-
-  /**
-   * Returns the members that must restart to end a quarantine between two running members. A
-   * process that had failed would have been evicted by now. A node restarts itself. A DIR member
-   * evicts the other node of each quarantine instead, because the DIR may need its vote, unless the
-   * DIR would lose its majority with those nodes.
-   *
-   * @param isMember whether a process is a member that is not leaving
-   */
-  Set<Address> toRestart(
-      Collection<Peer> peers,
-      int dirMemberCount,
-      Predicate<UniqueAddress> isMember,
-      long nowNanos) {
-    if (quarantinedSince.isEmpty()) {
-      return Set.of();
-    }
-    if (reachableDirMembers(peers).size() <= dirMemberCount / 2 || areMostHostsUnreachable(peers)) {
-      quarantinedSince.replaceAll((process, since) -> nowNanos); // the DIR may be unable to evict
-      return Set.of();
-    }
-    long evictionNanos =
-        Math.max(timeouts.hostUnreachable().toNanos(), timeouts.processHung().toNanos())
-            + DETECTION_MARGIN.toNanos();
-    olderThan(evictionNanos, nowNanos).stream()
-        .filter(isMember.negate())
-        .forEach(quarantinedSince::remove);
-    List<Address> cutOff =
-        olderThan(evictionNanos, nowNanos).stream().map(UniqueAddress::address).toList();
-    if (cutOff.isEmpty()) {
-      return Set.of();
-    }
-    if (olderThan(evictionNanos + restartDelay(cutOff, peers).toNanos(), nowNanos).isEmpty()) {
-      return Set.of();
-    }
-    quarantinedSince.keySet().removeIf(process -> cutOff.contains(process.address()));
-    Set<Address> remaining = reachableDirMembers(peers);
-    cutOff.forEach(remaining::remove);
-    return remaining.contains(self) && remaining.size() > dirMemberCount / 2
-        ? Set.copyOf(cutOff)
-        : Set.of(self);
-  }
-
-  private List<UniqueAddress> olderThan(long ageNanos, long nowNanos) {
-    return quarantinedSince.entrySet().stream()
-        .filter(e -> nowNanos - e.getValue() >= ageNanos)
-        .map(Map.Entry::getKey)
-        .toList();
-  }
-
-  /**
-   * The node with the most quarantines goes first, because its restart ends them all. Other nodes
-   * keep running if they learn of it in time. Of a single pair, the higher address goes first, and
-   * the other node restarts only if the first has not. DIR members go last and one at a time.
-   */
-  private Duration restartDelay(List<Address> cutOff, Collection<Peer> peers) {
-    if (isDirMember(peers, self)) {
-      long earlier =
-          peers.stream()
-              .filter(p -> p.isDirMember() && BY_ADDRESS.compare(p.address(), self) < 0)
-              .count();
-      return SINGLE_QUARANTINE_DELAY.plus(RESTART_SPACING.multipliedBy(2 + earlier));
-    }
-    Address peer = cutOff.getFirst();
-    boolean isSecond =
-        cutOff.size() == 1 && !isDirMember(peers, peer) && BY_ADDRESS.compare(self, peer) < 0;
-    return isSecond
-        ? SINGLE_QUARANTINE_DELAY.plus(RESTART_SPACING)
-        : SINGLE_QUARANTINE_DELAY.dividedBy(cutOff.size());
+  void onVote(String node, long nowNanos) {
+    votes.put(node, nowNanos + CONTACT_TTL.toNanos());
   }
 
   private static boolean isDirMember(Collection<Peer> peers, Address address) {
@@ -187,7 +104,7 @@ final class NodeEvictionPolicy {
    * @param dirMemberCount the number of DIR members
    */
   Set<Address> toEvict(Collection<Peer> peers, int dirMemberCount, long nowNanos) {
-    boolean decides = decides(peers, dirMemberCount);
+    boolean decides = decides(peers, dirMemberCount, nowNanos);
     boolean mayBeIsolated =
         dirMemberCount == 1
             && areMostHostsUnreachable(peers)
@@ -217,7 +134,7 @@ final class NodeEvictionPolicy {
       boolean mayDecideToo =
           p.isDirMember()
               && p.probe() == TcpLivenessProbe.Outcome.OPENED
-              && BY_ADDRESS.compare(p.address(), self) < 0;
+              && NodeAddresses.ORDER.compare(p.address(), self) < 0;
       long limit = timeouts.nanosWith(p.probe()) + (mayDecideToo ? RESTART_SPACING.toNanos() : 0);
       if (replaced || (decides && !mayBeOurFault && silent >= limit)) {
         toEvict.add(p.address());
@@ -247,11 +164,13 @@ final class NodeEvictionPolicy {
     return lost * 2 > peers.size() - 1;
   }
 
-  private boolean decides(Collection<Peer> peers, int dirMemberCount) {
+  /** Whether this node decides on evictions. Without any DIR member, votes alone can appoint it. */
+  boolean decides(Collection<Peer> peers, int dirMemberCount, long nowNanos) {
+    votes.values().removeIf(expiry -> nowNanos - expiry >= 0);
+    peers.stream().filter(Peer::reachable).forEach(p -> p.node().ifPresent(votes::remove));
     Set<Address> reached = reachableDirMembers(peers);
-    return reached.contains(self)
-        && reached.size() > dirMemberCount / 2
-        && reached.stream().allMatch(other -> BY_ADDRESS.compare(self, other) <= 0);
+    return reached.size() + votes.size() > dirMemberCount / 2
+        && reached.stream().min(NodeAddresses.ORDER).orElse(self).equals(self);
   }
 
   private static Set<Address> reachableDirMembers(Collection<Peer> peers) {

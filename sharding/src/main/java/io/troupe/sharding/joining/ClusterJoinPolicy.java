@@ -2,8 +2,11 @@ package io.troupe.sharding.joining;
 
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.NodeAddresses;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Decides how a node joins its cluster, from the results of probing the known addresses. Uses no
  * clock or I/O.
  *
- * <p>A node joins only its own cluster, and not while another process has its node id. Only a node
- * configured to do so may bootstrap a cluster, once it is sure that no peer is running or has
+ * <p>A node joins only its own cluster, and not while another process has its node id. A DIR member
+ * may bootstrap a cluster once a majority of the DIR is waiting, since no cluster can then serve
+ * elsewhere. So may a node configured to do so, once it is sure that no peer is running or has
  * searched long enough.
  *
  * <p>If several nodes may bootstrap, only one does, even in a race. Each announces its intent and
@@ -42,6 +46,9 @@ final class ClusterJoinPolicy {
   /** Whether this node has announced that it will bootstrap. */
   private boolean announced;
 
+  /** Whether a majority of the DIR was waiting, as of the announcement if there is one. */
+  private boolean hasMajority;
+
   /**
    * The joining node.
    *
@@ -51,6 +58,7 @@ final class ClusterJoinPolicy {
    * @param peers the members from its earlier runs
    * @param former the peers that had already left, which are not waited for if unreachable or
    *     repeatedly silent
+   * @param dirMembers the DIR's members from its last run; empty unless it has role dir
    */
   record LocalNode(
       NodeId node,
@@ -59,7 +67,12 @@ final class ClusterJoinPolicy {
       Optional<UUID> cluster,
       List<String> seeds,
       List<String> peers,
-      Set<String> former) {
+      Set<String> former,
+      List<NodeId> dirMembers) {
+    boolean isDirMember() {
+      return dirMembers.contains(node);
+    }
+
     boolean mayBootstrap() {
       return seeds.isEmpty() || seeds.getFirst().equals(address);
     }
@@ -102,7 +115,9 @@ final class ClusterJoinPolicy {
     if (announced) {
       return ClusterJoinPhase.BEGINS;
     }
-    return localNode.mayBootstrap() ? ClusterJoinPhase.MAY_BEGIN : ClusterJoinPhase.LOOKS;
+    return localNode.mayBootstrap() || hasMajority
+        ? ClusterJoinPhase.MAY_BEGIN
+        : ClusterJoinPhase.LOOKS;
   }
 
   /** The addresses to probe repeatedly. */
@@ -176,19 +191,97 @@ final class ClusterJoinPolicy {
     }
     if (!members.isEmpty() || !cutOffMembers.isEmpty()) {
       announced = false;
+      hasMajority = false;
       aloneSince = nowNanos;
       // The nodes of a site that was cut off answer first, but may all have been evicted.
       if (members.isEmpty()
           && known.stream().anyMatch(a -> !results.containsKey(a) || mayStillReply(a))) {
         return new Action.KeepProbing(describePeers());
       }
+      if (isCutOffFromDir()) {
+        return new Action.KeepProbing("a connection to a DIR member: " + describePeers());
+      }
       return isPreviousIncarnationGone()
-          ? new Action.Join(members.isEmpty() ? cutOffMembers : members)
+          ? new Action.Join(
+              members.isEmpty() ? sponsor().map(List::of).orElse(cutOffMembers) : members)
           : new Action.KeepProbing("the node's previous process to stop");
     }
-    return localNode.mayBootstrap()
+    if (!announced) {
+      hasMajority = isDirMajorityWaiting();
+    }
+    return localNode.mayBootstrap() || hasMajority
         ? tryBootstrap(nowNanos)
         : new Action.KeepProbing(describePeers());
+  }
+
+  /** The nodes of this cluster that have answered, by address. */
+  private Map<String, PeerProbeResult.Node> answers() {
+    Map<String, PeerProbeResult.Node> answers = new LinkedHashMap<>();
+    results.forEach(
+        (address, result) -> {
+          if (result instanceof PeerProbeResult.Node n && !isOtherCluster(n)) {
+            answers.put(address, n);
+          }
+        });
+    return answers;
+  }
+
+  /** A sole DIR member needs an answer from another host, because its own network may be down. */
+  private boolean isDirMajorityWaiting() {
+    if (!localNode.isDirMember()) {
+      return false;
+    }
+    if (localNode.dirMembers().size() == 1) {
+      Optional<String> host = NodeAddresses.address(localNode.address()).getHost();
+      return answers().keySet().stream()
+          .anyMatch(a -> !NodeAddresses.address(a).getHost().equals(host));
+    }
+    long others =
+        answers().values().stream()
+            .map(PeerProbeResult.Node::node)
+            .filter(localNode.dirMembers()::contains)
+            .distinct()
+            .count();
+    return others + 1 > localNode.dirMembers().size() / 2;
+  }
+
+  /**
+   * Whether the DIR is running, and would evict this node again because none of its members reaches
+   * it.
+   */
+  private boolean isCutOffFromDir() {
+    Collection<PeerProbeResult.Node> nodes = answers().values();
+    Set<NodeId> dirMembers =
+        nodes.stream()
+            .filter(n -> !n.isCutOff())
+            .flatMap(n -> n.dirMembers().stream())
+            .filter(node -> !node.equals(localNode.node()))
+            .collect(Collectors.toSet());
+    return !dirMembers.isEmpty() && nodes.stream().noneMatch(n -> dirMembers.contains(n.node()));
+  }
+
+  /**
+   * The member that gets this DIR member's vote on evictions, if the running members lack a
+   * majority of the DIR. Only one gets it, so that two members never evict each other with it.
+   */
+  Optional<String> sponsor() {
+    Map<String, PeerProbeResult.Node> members = answers();
+    members.values().removeIf(n -> !n.isMember());
+    if (!localNode.isDirMember()
+        || !members.values().stream().allMatch(PeerProbeResult.Node::isCutOff)) {
+      return Optional.empty();
+    }
+    Set<NodeId> candidates =
+        members.values().stream().map(PeerProbeResult.Node::node).collect(Collectors.toSet());
+    // A seed may be an alias, so the addresses come from the member lists.
+    return members.values().stream()
+        .flatMap(n -> n.members().stream())
+        .filter(m -> candidates.contains(m.node()) && members.containsKey(m.address()))
+        .min(
+            Comparator.comparing(
+                    (PeerProbeResult.Resident m) -> !localNode.dirMembers().contains(m.node()))
+                .thenComparing(m -> NodeAddresses.address(m.address()), NodeAddresses.ORDER))
+        .map(PeerProbeResult.Resident::address);
   }
 
   private boolean isOtherCluster(PeerProbeResult.Node n) {
@@ -225,11 +318,13 @@ final class ClusterJoinPolicy {
         if (n.stage() == ClusterJoinPhase.BEGINS && isLower) {
           announced = false;
         }
+        // A peer outside the DIR may have to wait for its timeout, unlike a node with a majority.
+        boolean isAsFast = !hasMajority || localNode.dirMembers().contains(n.node());
         // A peer that may bootstrap will see this node's announcement first.
         boolean goesFirst =
             n.stage() == ClusterJoinPhase.BEGINS
                 || n.stage() == ClusterJoinPhase.JOINS
-                || (n.stage() == ClusterJoinPhase.MAY_BEGIN && isLower && !announced);
+                || (n.stage() == ClusterJoinPhase.MAY_BEGIN && isLower && isAsFast && !announced);
         if (goesFirst) {
           return new Action.KeepProbing(address + " to bootstrap the cluster");
         }
@@ -238,7 +333,9 @@ final class ClusterJoinPolicy {
       allAnswered &= isConclusive(address, result);
     }
     Duration limit = mayHaveClusterElsewhere() ? timeouts.rejoin() : timeouts.firstStart();
-    if (!allAnswered && nowNanos - aloneSince < limit.toNanos()) {
+    // A majority waits for failed hosts only once, after the announcement.
+    boolean needsAnswers = announced || !hasMajority;
+    if (needsAnswers && !allAnswered && nowNanos - aloneSince < limit.toNanos()) {
       return new Action.KeepProbing(describePeers());
     }
     if (announced) {
@@ -258,17 +355,20 @@ final class ClusterJoinPolicy {
         .anyMatch(p -> !localNode.former().contains(p) || mayStillReply(p));
   }
 
-  /** Whether the result rules out an undiscovered member at the address. */
+  /**
+   * Whether the result rules out an undiscovered member at the address, or at least one that can
+   * serve.
+   */
   private boolean isConclusive(String address, @Nullable PeerProbeResult result) {
+    boolean mayBeAbsent = hasMajority || localNode.former().contains(address);
     return switch (result) {
       case null -> false;
       case PeerProbeResult.Node n -> true;
       case PeerProbeResult.NotListening n -> true;
       // Another program may have taken the port.
-      case PeerProbeResult.NoReply s ->
-          localNode.former().contains(address) && !mayStillReply(address);
-      case PeerProbeResult.Unreachable n -> localNode.former().contains(address);
-      case PeerProbeResult.NoSuchHost n -> localNode.former().contains(address);
+      case PeerProbeResult.NoReply s -> mayBeAbsent && !mayStillReply(address);
+      case PeerProbeResult.Unreachable n -> mayBeAbsent;
+      case PeerProbeResult.NoSuchHost n -> mayBeAbsent;
     };
   }
 

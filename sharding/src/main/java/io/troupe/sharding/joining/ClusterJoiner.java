@@ -1,6 +1,7 @@
 package io.troupe.sharding.joining;
 
 import io.troupe.actors.time.Deadline;
+import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.NodeAddresses;
 import java.time.Duration;
 import java.util.Collections;
@@ -39,6 +40,7 @@ public final class ClusterJoiner {
   public static final Duration ADMISSION_LIMIT = Duration.ofMinutes(5);
 
   private final ClusterJoinSettings settings;
+  private final ActorSystem<?> system;
   private final Cluster cluster;
   private final PeerIdentityClient peerDiscoveryClient;
   private final ClusterJoinPolicy clusterJoinPolicy;
@@ -56,6 +58,7 @@ public final class ClusterJoiner {
   private ClusterJoiner(
       ActorSystem<?> system, ClusterJoinSettings s, AtomicReference<ClusterJoinPhase> stage) {
     this.settings = s;
+    this.system = system;
     this.cluster = Cluster.get(system.classicSystem());
     this.peerDiscoveryClient = new PeerIdentityClient(system, s.node());
     this.stage = stage;
@@ -70,7 +73,8 @@ public final class ClusterJoiner {
             s.memory().cluster(),
             s.seeds(),
             s.rejoin(),
-            s.memory().formerMembers());
+            s.memory().formerMembers(),
+            ClusterViewCache.get(system).dirMembers());
     this.clusterJoinPolicy =
         new ClusterJoinPolicy(
             localNode,
@@ -189,8 +193,13 @@ public final class ClusterJoiner {
       case ClusterJoinPolicy.Action.Join(List<String> contactPoints) -> {
         stage.set(ClusterJoinPhase.JOINS);
         startupWaitReason.report("admission by " + String.join(" or ", contactPoints));
+        Optional<String> sponsor = clusterJoinPolicy.sponsor();
+        if (sponsor.isPresent() && tryStartContact()) {
+          PeerIdentityEndpoint.vote(system, NodeAddresses.address(sponsor.get()), settings.node());
+        }
         // Restarting the join at each step would keep it from completing.
-        if (Collections.disjoint(contactPoints, joinsThrough)) {
+        if (Collections.disjoint(contactPoints, joinsThrough)
+            || (sponsor.isPresent() && !contactPoints.equals(joinsThrough))) {
           joinsThrough = contactPoints;
           cluster.joinSeedNodes(contactPoints.stream().map(NodeAddresses::address).toList());
         }
@@ -210,11 +219,19 @@ public final class ClusterJoiner {
    * is not isolated.
    */
   private void contactMembers() {
-    long now = System.nanoTime();
-    if (now - lastContactAt >= PROBE_INTERVAL.toNanos()) {
-      lastContactAt = now;
+    if (tryStartContact()) {
       clusterJoinPolicy.members().forEach(peerDiscoveryClient::greet);
     }
+  }
+
+  /** Returns true once per probe interval. */
+  private boolean tryStartContact() {
+    long now = System.nanoTime();
+    if (now - lastContactAt < PROBE_INTERVAL.toNanos()) {
+      return false;
+    }
+    lastContactAt = now;
+    return true;
   }
 
   private void probePeers() {
@@ -240,8 +257,7 @@ public final class ClusterJoiner {
           "node={} event=waits-for-its-cluster for=\"{}\" hint=\"{}\"",
           settings.node(),
           waitReason,
-          "if these nodes are permanently lost, stop one of the waiting nodes and start it without"
-              + " --seed and --join");
+          "start a majority of the DIR's members; if most are permanently lost, see troupe recover --help");
     }
   }
 

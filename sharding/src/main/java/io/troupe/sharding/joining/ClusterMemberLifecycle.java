@@ -8,8 +8,10 @@ import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.sharding.DirServiceReplicaCount;
 import io.troupe.sharding.NodeAddresses;
+import io.troupe.sharding.PekkoMemberInspector;
 import io.troupe.sharding.ShardOwnerResolver;
 import io.troupe.sharding.link.NodeConnectionListener;
+import io.troupe.sharding.reachability.LinkMonitorActor;
 import io.troupe.sharding.security.ArteryTlsProvider;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,6 +63,7 @@ public final class ClusterMemberLifecycle {
       throws InterruptedException {
     List<String> roles = new ArrayList<>(s.roles().stream().map(Role::label).toList());
     roles.add(ShardOwnerResolver.nodeRole(s.node()));
+    roles.add(PekkoMemberInspector.protocolRole());
     int replicas = DirServiceReplicaCount.of(s.config());
     if (s.roles().contains(Role.DIR) && replicas > 1) {
       roles.add(DirServiceReplicaCount.role(replicas));
@@ -84,6 +87,7 @@ public final class ClusterMemberLifecycle {
     try {
       NodeConnectionListener.of(system).ifPresent(port -> port.start(system));
       beforeJoin.accept(system);
+      LinkMonitorActor.start(system);
       ClusterJoiner.join(system, s, limit);
       joined = true;
       return system;

@@ -133,7 +133,9 @@ final class EvictionDetector {
     List<String> peers =
         Stream.concat(
                 knownAddresses.stream(),
-                members(cluster).map(m -> NodeAddresses.hostPort(m.address())))
+                // A member that is down may have restarted, and joined the other side.
+                StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                    .map(m -> NodeAddresses.hostPort(m.address())))
             .filter(address -> !address.equals(self))
             .distinct()
             .toList();

@@ -1,6 +1,8 @@
 package io.troupe.sharding.joining;
 
 import io.troupe.actors.serialization.KryoRegistrations;
+import io.troupe.sharding.DirRequestRelay;
+import io.troupe.sharding.reachability.LinkProbe;
 
 /** Kryo numbers 470–479. */
 public final class JoinKryoRegistrations implements KryoRegistrations {
@@ -10,5 +12,9 @@ public final class JoinKryoRegistrations implements KryoRegistrations {
     registrar.add(471, PeerProbeResult.Node.class);
     registrar.add(472, PeerProbeResult.Resident.class);
     registrar.add(473, ClusterJoinPhase.class);
+    registrar.add(474, LinkProbe.class);
+    registrar.add(475, LinkProbe.Reply.class);
+    registrar.add(476, LinkProbe.Contact.class);
+    registrar.add(477, DirRequestRelay.Request.class);
   }
 }

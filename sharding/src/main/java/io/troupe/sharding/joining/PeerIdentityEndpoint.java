@@ -54,12 +54,14 @@ final class PeerIdentityEndpoint {
    *
    * @param notJoining true unless the sender is a node that wants to join
    * @param fenced see {@link FencedNodes}
+   * @param isVote see {@link EvictionVoteEvent}
    */
   record Hello(
       NodeId from,
       ActorRef<PeerProbeResult.Node> replyTo,
       @AddedInLaterRelease boolean notJoining,
-      @AddedInLaterRelease List<PeerProbeResult.Resident> fenced)
+      @AddedInLaterRelease List<PeerProbeResult.Resident> fenced,
+      @AddedInLaterRelease boolean isVote)
       implements Command, KryoSerializable {}
 
   /** The cluster's id is not known yet. */
@@ -138,9 +140,24 @@ final class PeerIdentityEndpoint {
             NodeAddresses.systemActor(system, node, NAME),
             replyTo ->
                 new Hello(
-                    from, Adapter.toTyped(replyTo), notJoining, FencedNodes.get(system).all()),
+                    from,
+                    Adapter.toTyped(replyTo),
+                    notJoining,
+                    FencedNodes.get(system).all(),
+                    false),
             LIMIT)
         .thenApply(PeerProbeResult.Node.class::cast);
+  }
+
+  /** Lets a member decide on evictions for the next few seconds. */
+  static void vote(ActorSystem<?> system, Address member, NodeId from) {
+    var unused =
+        Patterns.askWithReplyTo(
+            NodeAddresses.systemActor(system, member, NAME),
+            replyTo ->
+                new Hello(
+                    from, Adapter.toTyped(replyTo), false, FencedNodes.get(system).all(), true),
+            LIMIT);
   }
 
   /** Asks on behalf of a client rather than a node. */
@@ -177,6 +194,13 @@ final class PeerIdentityEndpoint {
     if (hello.notJoining()) {
       return;
     }
+    if (hello.isVote()) {
+      context
+          .getSystem()
+          .classicSystem()
+          .eventStream()
+          .publish(new EvictionVoteEvent(hello.from()));
+    }
     Optional<String> from = Adapter.toClassic(hello.replyTo()).path().address().getHost();
     if (from.isPresent() && !from.equals(cluster.selfAddress().getHost())) {
       context
@@ -189,6 +213,8 @@ final class PeerIdentityEndpoint {
 
   private PeerProbeResult.Node describeSelf() {
     List<PeerProbeResult.Resident> members = new ArrayList<>();
+    List<NodeId> recorded = ClusterViewCache.get(context.getSystem()).dirMembers();
+    List<NodeId> dirMembers = new ArrayList<>();
     // A member that is admitted but not yet up may be all that remains of the cluster.
     if (ADMITTED.contains(cluster.selfMember().status())) {
       for (Member m : cluster.state().getMembers()) {
@@ -198,6 +224,9 @@ final class PeerIdentityEndpoint {
                   node ->
                       members.add(
                           new PeerProbeResult.Resident(node, NodeAddresses.hostPort(m.address()))));
+          if (PekkoMemberInspector.isDirMember(m, recorded)) {
+            PekkoMemberInspector.nodeOf(m).ifPresent(dirMembers::add);
+          }
         }
       }
     }
@@ -211,7 +240,8 @@ final class PeerIdentityEndpoint {
             ClusterViewCache.get(context.getSystem()).view().protocol()),
         StartupWaitReason.get(context.getSystem()).reason(),
         fenced.all(),
-        EvictionDetector.isCutOff(cluster, ClusterViewCache.get(context.getSystem())));
+        EvictionDetector.isCutOff(cluster, ClusterViewCache.get(context.getSystem())),
+        dirMembers);
   }
 
   /** Gets the cluster id from the oldest member, so that all members have the same. */

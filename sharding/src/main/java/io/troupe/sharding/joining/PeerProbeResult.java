@@ -32,6 +32,7 @@ sealed interface PeerProbeResult {
    * @param waitsFor what it is waiting for, as text for the operator; empty once it serves
    * @param fenced see {@link FencedNodes}
    * @param isCutOff see {@link EvictionDetector#isCutOff}
+   * @param dirMembers those of its cluster's members that belong to the DIR
    */
   record Node(
       NodeId node,
@@ -42,11 +43,13 @@ sealed interface PeerProbeResult {
       @AddedInLaterRelease int protocol,
       @AddedInLaterRelease String waitsFor,
       @AddedInLaterRelease List<Resident> fenced,
-      @AddedInLaterRelease boolean isCutOff)
+      @AddedInLaterRelease boolean isCutOff,
+      @AddedInLaterRelease List<NodeId> dirMembers)
       implements PeerProbeResult, KryoSerializable {
     public Node {
       members = List.copyOf(members);
       fenced = List.copyOf(fenced);
+      dirMembers = List.copyOf(dirMembers);
     }
 
     /**

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.sharding.link.TcpLivenessProbe;
 import io.troupe.sharding.link.TcpLivenessProbe.Outcome;
+import io.troupe.sharding.reachability.MonitoredPeer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +20,7 @@ final class KnockingDetectorTest {
   private long now = 7;
   private Outcome outcome = Outcome.NONE;
   private int probeCount;
+  private final List<MonitoredPeer> published = new ArrayList<>();
 
   private CompletableFuture<Outcome> probe() {
     probeCount++;
@@ -29,6 +33,7 @@ final class KnockingDetectorTest {
             Duration.ofSeconds(2),
             Duration.ofSeconds(10),
             address -> new TcpLivenessProbe(this::probe, () -> now),
+            published::add,
             () -> now);
     d.setAddress("pekko://troupe@h:1");
     return d;
@@ -93,6 +98,20 @@ final class KnockingDetectorTest {
 
     assertThat(d.isAvailable()).isTrue();
     assertThat(availableAfter(d, 2)).isTrue();
+  }
+
+  @Test
+  void memberStaysAvailableWhileAHelperReachesIt() {
+    for (Outcome probed : Outcome.values()) {
+      KnockingDetector d = detector();
+      d.heartbeat();
+      outcome = probed;
+      now += 60 * SECOND;
+      published.getLast().recordAlive(now);
+
+      assertThat(availableAfter(d, 9)).isTrue();
+      assertThat(availableAfter(d, 1)).isFalse();
+    }
   }
 
   private static Outcome outcomeOf(TcpLivenessProbe tcpLivenessProbe) {

@@ -1,23 +1,22 @@
 package io.troupe.sharding.downing;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.sharding.downing.NodeEvictionPolicy.Peer;
+import io.troupe.sharding.downing.QuarantinePolicy.Quarantine;
 import io.troupe.sharding.link.TcpLivenessProbe;
+import io.troupe.testkit.SeededSimulationRunner;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
-import org.apache.pekko.remote.UniqueAddress;
 import org.junit.jupiter.api.Test;
 
 final class NodeEvictionPolicyTest {
@@ -63,63 +62,35 @@ final class NodeEvictionPolicyTest {
     assertThat(other.toEvict(peers, 1, 5 + 100 * SECOND)).isEmpty();
   }
 
-  /** Two nodes of which one has quarantined the other. */
-  private record Quarantine(int by, int of, boolean isKnownToBoth) {
-    Quarantine(int by, int of) {
-      this(by, of, true);
-    }
+  private static Quarantine quarantine(int by, int of) {
+    return new Quarantine(address(by), address(of));
   }
 
-  /**
-   * Runs the policy of each member for five minutes, and returns the restarts as "PORT at SECOND".
-   * Members learn of a restart 5 s later, and cannot reach the other node of a quarantine.
-   */
-  private static List<String> restarts(
+  private static QuarantinePolicy quarantinePolicy(Address self) {
+    return new QuarantinePolicy(self, Duration.ofSeconds(15));
+  }
+
+  /** Runs the policy of each member for 40 seconds, and returns the ports that restart. */
+  private static List<Integer> restarts(
       List<Peer> members, int dirMemberCount, Quarantine... quarantines) {
-    Map<Address, NodeEvictionPolicy> rules = new HashMap<>();
-    members.forEach(p -> rules.put(p.address(), rule(p.address().getPort().orElseThrow())));
-    Set<List<Address>> cut = new HashSet<>();
-    for (Quarantine q : quarantines) {
-      cut.add(List.of(address(q.by()), address(q.of())));
-      cut.add(List.of(address(q.of()), address(q.by())));
-      requireNonNull(rules.get(address(q.by()))).onQuarantine(process(q.of()), 0);
-      if (q.isKnownToBoth()) {
-        requireNonNull(rules.get(address(q.of()))).onQuarantine(process(q.by()), 0);
-      }
-    }
-    Map<Address, Long> restartedAt = new LinkedHashMap<>();
-    for (long second = 0; second < 300; second++) {
-      long now = second;
-      Predicate<Address> isUp = a -> now < restartedAt.getOrDefault(a, now) + 5;
-      List<Peer> up = members.stream().filter(p -> isUp.test(p.address())).toList();
+    Map<Address, QuarantinePolicy> policies = new HashMap<>();
+    Set<Quarantine> all = Set.copyOf(List.of(quarantines));
+    List<Integer> restarted = new ArrayList<>();
+    for (long now = 0; now < 40 * SECOND; now += SECOND) {
+      List<Peer> up = members.stream().filter(p -> !restarted.contains(port(p.address()))).toList();
       for (Peer p : up) {
-        List<Peer> peers =
-            up.stream()
-                .map(
-                    other ->
-                        cut.contains(List.of(p.address(), other.address()))
-                            ? unreachable(other)
-                            : other)
-                .toList();
-        NodeEvictionPolicy rule = requireNonNull(rules.get(p.address()));
-        rule.toEvict(peers, dirMemberCount, now * SECOND)
-            .forEach(a -> restartedAt.putIfAbsent(a, now));
-        rule.toRestart(peers, dirMemberCount, process -> isUp.test(process.address()), now * SECOND)
-            .forEach(a -> restartedAt.putIfAbsent(a, now));
+        boolean decides = rule(port(p.address())).decides(up, dirMemberCount, now);
+        policies
+            .computeIfAbsent(p.address(), NodeEvictionPolicyTest::quarantinePolicy)
+            .toRestart(all, up, dirMemberCount, decides, now)
+            .ifPresent(a -> restarted.add(port(a)));
       }
     }
-    return restartedAt.entrySet().stream()
-        .map(e -> e.getKey().getPort().orElseThrow() + " at " + e.getValue())
-        .toList();
+    return restarted;
   }
 
-  private static Peer unreachable(Peer peer) {
-    return new Peer(
-        peer.address(), peer.node(), peer.isDirMember(), false, TcpLivenessProbe.Outcome.OPENED);
-  }
-
-  private static UniqueAddress process(int port) {
-    return new UniqueAddress(address(port), 7);
+  private static int port(Address address) {
+    return address.getPort().orElseThrow();
   }
 
   /** The first members belong to the DIR. */
@@ -131,77 +102,99 @@ final class NodeEvictionPolicyTest {
 
   @Test
   void aQuarantineRestartsOneNodeOfThePairWhateverTheSizeOfTheCluster() {
-    assertThat(restarts(cluster(1, 3), 1, new Quarantine(3, 2))).containsExactly("3 at 115");
-    assertThat(restarts(cluster(1, 50), 1, new Quarantine(49, 50))).containsExactly("50 at 115");
-    assertThat(restarts(cluster(1, 3), 1, new Quarantine(2, 3, false))).containsExactly("2 at 130");
+    assertThat(restarts(cluster(1, 3), 1, quarantine(3, 2))).containsExactly(3);
+    assertThat(restarts(cluster(1, 50), 1, quarantine(49, 50))).containsExactly(50);
   }
 
   @Test
   void theNodeWithTheMostQuarantinesRestartsAndItsPeersDoNot() {
-    List<Peer> members = cluster(1, 6);
+    SeededSimulationRunner.each(
+        100,
+        seed -> {
+          Random random = new Random(seed);
+          int size = 4 + random.nextInt(30);
+          int faulty = 1 + random.nextInt(size);
+          Quarantine[] quarantines =
+              random
+                  .ints(1, size + 1)
+                  .filter(n -> n != faulty)
+                  .distinct()
+                  .limit(2L + random.nextInt(size - 2))
+                  .mapToObj(
+                      n -> random.nextBoolean() ? quarantine(n, faulty) : quarantine(faulty, n))
+                  .toArray(Quarantine[]::new);
 
-    assertThat(restarts(members, 1, new Quarantine(3, 2), new Quarantine(4, 2)))
-        .containsExactly("2 at 93");
-    assertThat(
-            restarts(members, 1, new Quarantine(2, 3), new Quarantine(2, 4), new Quarantine(2, 5)))
-        .containsExactly("2 at 85");
+          assertThat(restarts(cluster(3, size), 3, quarantines)).containsExactly(faulty);
+        });
     Quarantine[] manyAgainstThree =
         IntStream.rangeClosed(5, 44)
             .boxed()
-            .flatMap(by -> Stream.of(2, 3, 4).map(of -> new Quarantine(by, of)))
+            .flatMap(by -> Stream.of(2, 3, 4).map(of -> quarantine(by, of)))
             .toArray(Quarantine[]::new);
-    assertThat(restarts(cluster(1, 44), 1, manyAgainstThree))
-        .containsExactly("2 at 72", "3 at 72", "4 at 72");
+    assertThat(restarts(cluster(1, 44), 1, manyAgainstThree)).containsExactly(4, 3, 2);
   }
 
   @Test
   void quarantinesNeverCostTheDirItsQuorum() {
-    List<Peer> members = cluster(3, 7);
+    List<Peer> members = cluster(3, 20);
 
-    assertThat(restarts(members, 3, new Quarantine(2, 1))).containsExactly("2 at 40");
-    assertThat(restarts(members, 3, new Quarantine(3, 2))).containsExactly("3 at 160");
+    assertThat(restarts(members, 3, quarantine(2, 1))).containsExactly(2);
+    assertThat(restarts(members, 3, quarantine(3, 2))).containsExactly(3);
+    assertThat(restarts(members, 3, quarantine(4, 1), quarantine(5, 2), quarantine(6, 3)))
+        .containsExactly(6, 5, 4);
     assertThat(
-            restarts(members, 3, new Quarantine(2, 4), new Quarantine(2, 5), new Quarantine(3, 6)))
-        .containsExactly("4 at 115", "5 at 115", "6 at 115");
-    assertThat(restarts(members, 3, new Quarantine(3, 4, false))).containsExactly("4 at 175");
+            restarts(
+                members, 3, quarantine(2, 4), quarantine(2, 5), quarantine(3, 6), quarantine(3, 7)))
+        .containsExactly(3, 5, 4);
   }
 
-  /** In a large cluster, members that do not monitor each other look reachable. */
   @Test
   void aDirMemberRestartsItselfRatherThanEvictTheMajority() {
-    NodeEvictionPolicy rule = rule(1);
-    rule.onQuarantine(process(2), 0);
-    rule.onQuarantine(process(3), 0);
-
-    assertThat(rule.toRestart(cluster(3, 20), 3, process -> true, 500 * SECOND))
-        .containsExactly(address(1));
+    assertThat(restarts(cluster(3, 20), 3, quarantine(1, 2), quarantine(1, 3))).containsExactly(1);
   }
 
   @Test
   void anOsdRestartsBeforeADirMemberWithAHigherAddress() {
     List<Peer> members = List.of(peer(1, "a", true), dir(2, true), dir(3, true), dir(4, true));
 
-    assertThat(restarts(members, 3, new Quarantine(1, 4))).containsExactly("1 at 115");
+    assertThat(restarts(members, 3, quarantine(1, 4))).containsExactly(1);
   }
 
   @Test
-  void aQuarantineOfAnEvictedProcessCausesNoRestart() {
-    NodeEvictionPolicy rule = rule(3);
-    rule.onQuarantine(process(2), 0);
+  void aQuarantineOfAFailedOrEvictedProcessCausesNoRestart() {
+    List<Peer> members = List.of(dir(1, true), peer(2, "b", false), peer(3, "c", true));
 
-    assertThat(rule.toRestart(cluster(1, 3), 1, process -> false, 500 * SECOND)).isEmpty();
+    assertThat(restarts(members, 1, quarantine(3, 2), quarantine(3, 4))).isEmpty();
   }
 
   @Test
-  void aQuarantineCausesNoRestartBeforeTheDirCouldEvictThePeer() {
-    NodeEvictionPolicy rule = rule(3);
-    rule.onQuarantine(process(2), 0);
+  void aNodeRestartsItselfOnlyAfterTheDirHasHadTimeToDecide() {
+    QuarantinePolicy policy = quarantinePolicy(address(3));
+    Set<Quarantine> own = Set.of(quarantine(3, 2));
     List<Peer> withoutDir = List.of(dir(1, false), peer(2, "b", true), peer(3, "c", true));
 
-    assertThat(rule.toRestart(withoutDir, 1, process -> true, 500 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 614 * SECOND)).isEmpty();
-    assertThat(rule.toRestart(cluster(1, 3), 1, process -> true, 615 * SECOND))
-        .containsExactly(address(3));
+    assertThat(policy.toRestart(own, withoutDir, 1, false, 0)).isEmpty();
+    assertThat(policy.toRestart(own, cluster(1, 3), 1, false, 500 * SECOND)).isEmpty();
+    assertThat(policy.toRestart(own, cluster(1, 3), 1, false, 679 * SECOND)).isEmpty();
+    assertThat(policy.toRestart(own, cluster(1, 3), 1, false, 680 * SECOND)).contains(address(3));
+  }
+
+  @Test
+  void votesOfRestartedDirMembersCompleteTheMajorityUntilTheyExpire() {
+    List<Peer> withDir = List.of(dir(1, false), dir(2, true));
+    NodeEvictionPolicy survivor = rule(2);
+    survivor.onVote("dir2", 0);
+    assertThat(survivor.decides(withDir, 3, 0)).isFalse();
+    survivor.onVote("dir3", 0);
+    assertThat(survivor.decides(withDir, 3, SECOND)).isTrue();
+    assertThat(survivor.decides(withDir, 3, 3 * SECOND)).isFalse();
+
+    List<Peer> withoutDir = List.of(dir(1, false), peer(4, "d", true));
+    NodeEvictionPolicy osd = rule(4);
+    osd.onVote("dir2", 0);
+    assertThat(osd.decides(withoutDir, 3, 0)).isFalse();
+    osd.onVote("dir3", 0);
+    assertThat(osd.decides(withoutDir, 3, 0)).isTrue();
   }
 
   private static Peer silent(TcpLivenessProbe.Outcome probe) {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class ClusterJoinPolicyTest {
@@ -31,7 +32,7 @@ final class ClusterJoinPolicyTest {
       List<String> seeds, List<String> peers, String... former) {
     return new ClusterJoinPolicy(
         new ClusterJoinPolicy.LocalNode(
-            SELF, "a:1", 100, Optional.of(OURS), seeds, peers, Set.of(former)),
+            SELF, "a:1", 100, Optional.of(OURS), seeds, peers, Set.of(former), List.of()),
         new ClusterJoinPolicy.Timeouts(Duration.ofSeconds(5), Duration.ofSeconds(60)),
         0);
   }
@@ -60,12 +61,22 @@ final class ClusterJoinPolicyTest {
         1,
         "",
         List.of(),
-        false);
+        false,
+        List.of());
   }
 
   private static PeerProbeResult waiting(int number, ClusterJoinPhase stage) {
     return new PeerProbeResult.Node(
-        node(number), number, stage, Optional.empty(), List.of(), 1, "", List.of(), false);
+        node(number),
+        number,
+        stage,
+        Optional.empty(),
+        List.of(),
+        1,
+        "",
+        List.of(),
+        false,
+        List.of());
   }
 
   private static Resident resident(int number, String address) {
@@ -138,7 +149,8 @@ final class ClusterJoinPolicyTest {
             protocol,
             "",
             List.of(),
-            false));
+            false,
+            List.of()));
     return a.next(0);
   }
 
@@ -211,7 +223,8 @@ final class ClusterJoinPolicyTest {
             1,
             "",
             List.of(),
-            false));
+            false,
+            List.of()));
 
     assertThat(a.addresses()).containsExactly("b:1");
   }
@@ -305,7 +318,8 @@ final class ClusterJoinPolicyTest {
                           Optional.of(OURS),
                           List.of(),
                           others,
-                          Set.of()),
+                          Set.of(),
+                          List.of()),
                       new ClusterJoinPolicy.Timeouts(Duration.ofHours(1), Duration.ofHours(1)),
                       0));
               continue;
@@ -351,7 +365,8 @@ final class ClusterJoinPolicyTest {
         1,
         "",
         List.of(),
-        true);
+        true,
+        List.of());
   }
 
   @Test
@@ -379,5 +394,115 @@ final class ClusterJoinPolicyTest {
                 new PeerProbeResult.Unreachable()));
 
     assertThat(action).isEqualTo(new Action.Join(List.of("near:1")));
+  }
+
+  /** A restarted DIR member at {@code hNUMBER:1}, whose seed is the first member. */
+  private static ClusterJoinPolicy dirMember(int number, int size) {
+    return new ClusterJoinPolicy(
+        new ClusterJoinPolicy.LocalNode(
+            node(number),
+            host(number),
+            number,
+            Optional.of(OURS),
+            List.of(host(1)),
+            IntStream.rangeClosed(1, Math.max(3, size)).mapToObj(n -> host(n)).toList(),
+            Set.of(),
+            IntStream.rangeClosed(1, size).mapToObj(n -> node(n)).toList()),
+        new ClusterJoinPolicy.Timeouts(Duration.ofHours(1), Duration.ofHours(1)),
+        0);
+  }
+
+  private static String host(int number) {
+    return "h" + number + ":1";
+  }
+
+  @Test
+  void anyMajorityOfTheDirFormsOneClusterWithoutATimeoutAndNoMinorityDoes() {
+    SeededSimulationRunner.each(
+        300,
+        seed -> {
+          Random random = new Random(seed);
+          int size = 3 + 2 * random.nextInt(3);
+          Map<String, ClusterJoinPolicy> nodes = new TreeMap<>();
+          Set<String> members = new TreeSet<>();
+          for (int started : random.ints(1, size + 1).distinct().limit(size).toArray()) {
+            nodes.put(host(started), dirMember(started, size));
+            boolean settles = nodes.size() == size || random.nextBoolean();
+            for (int left = settles ? 4_000 : random.nextInt(100); left > 0; left--) {
+              step(host(1 + random.nextInt(size)), 1 + random.nextInt(size), nodes, members);
+            }
+            if (settles) {
+              assertThat(members).hasSize(nodes.size() > size / 2 ? nodes.size() : 0);
+            }
+          }
+        });
+  }
+
+  /** Lets a waiting node probe another node, or decide if that is the node itself. */
+  private static void step(
+      String name, int other, Map<String, ClusterJoinPolicy> nodes, Set<String> members) {
+    ClusterJoinPolicy policy = nodes.get(name);
+    if (policy == null || members.contains(name)) {
+      return;
+    }
+    String peer = host(other);
+    if (!peer.equals(name)) {
+      policy.onProbeResult(
+          peer,
+          nodes.containsKey(peer)
+              ? answer(peer, other, nodes, members)
+              : new PeerProbeResult.Unreachable());
+      return;
+    }
+    Action action = policy.next(0);
+    if (action instanceof Action.Bootstrap || action instanceof Action.Join) {
+      assertThat(members.isEmpty()).isEqualTo(action instanceof Action.Bootstrap);
+      members.add(name);
+    }
+  }
+
+  @Test
+  void aSoleDirBootstrapsOnceAnotherHostIsWaiting() {
+    ClusterJoinPolicy policy = dirMember(1, 1);
+    PeerProbeResult off = new PeerProbeResult.Unreachable();
+
+    assertThat(after(policy, 0, Map.of(host(2), off, host(3), off)))
+        .isInstanceOf(Action.KeepProbing.class);
+    assertThat(after(policy, 0, Map.of(host(2), waiting(2, ClusterJoinPhase.LOOKS), host(3), off)))
+        .isEqualTo(new Action.Bootstrap());
+  }
+
+  @Test
+  void aDirMemberVotesForOneOfTheMembersThatAreCutOffAndJoinsThroughIt() {
+    ClusterJoinPolicy policy = dirMember(3, 3);
+    Resident[] both = {resident(2, host(2)), resident(1, host(1))};
+
+    Action action =
+        after(policy, 0, Map.of(host(1), cutOffMember(1, both), host(2), cutOffMember(2, both)));
+
+    assertThat(action).isEqualTo(new Action.Join(List.of(host(1))));
+    assertThat(policy.sponsor()).contains(host(1));
+  }
+
+  @Test
+  void staysOutUntilItReachesAMemberOfTheRunningDir() {
+    ClusterJoinPolicy policy = policy(List.of("b:1"), List.of());
+    var osd =
+        new PeerProbeResult.Node(
+            node(2),
+            2,
+            ClusterJoinPhase.JOINS,
+            Optional.of(OURS),
+            List.of(resident(2, "b:1"), resident(3, "c:1")),
+            1,
+            "",
+            List.of(),
+            false,
+            List.of(node(3)));
+
+    assertThat(after(policy, 0, Map.of("b:1", osd, "c:1", new PeerProbeResult.Unreachable())))
+        .isInstanceOf(Action.KeepProbing.class);
+    assertThat(after(policy, 0, Map.of("c:1", member(3, OURS, resident(3, "c:1")))))
+        .isInstanceOf(Action.Join.class);
   }
 }

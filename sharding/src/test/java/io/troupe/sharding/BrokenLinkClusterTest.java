@@ -1,0 +1,109 @@
+package io.troupe.sharding;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.testkit.TestConditionPoller;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Nodes in this JVM between which Pekko's remoting drops all messages. */
+@Execution(ExecutionMode.CONCURRENT)
+final class BrokenLinkClusterTest {
+  private static final Duration LIMIT = Duration.ofMinutes(1);
+
+  /** No running node is evicted, so a node that is marked unreachable would block every join. */
+  private static final String CONFIG =
+      """
+      troupe.directory.replicas = 3
+      troupe.node { down-after = 1h, stuck-after = 1h }
+      pekko.remote.artery.advanced.test-mode = on
+      pekko.cluster.failure-detector { acceptable-heartbeat-pause = 4s, monitored-by-nr-of-members = 2 }
+      """;
+
+  @TempDir Path dir;
+  private final List<ClusterNodeFixture> nodes = new ArrayList<>();
+
+  @AfterEach
+  void stopAll() {
+    ClusterNodeFixture.closeAll(nodes);
+  }
+
+  private ClusterNodeFixture node(int number, Role role, int port, String... seeds)
+      throws InterruptedException {
+    ClusterNodeFixture node =
+        new ClusterNodeFixture(number, Set.of(role), dir, port, CONFIG, seeds);
+    nodes.add(node);
+    return node;
+  }
+
+  @Test
+  void aNodeRestartsWhileTheDirMasterCannotReachAnotherMember() throws Exception {
+    ClusterNodeFixture first = node(1, Role.DIR, 0);
+    List<ClusterNodeFixture> others =
+        new ArrayList<>(
+            List.of(
+                first,
+                node(2, Role.DIR, 0, first.address()),
+                node(3, Role.DIR, 0, first.address())));
+    ClusterNodeFixture osd = node(4, Role.OSD, 0, first.address());
+    others.forEach(
+        n ->
+            TestConditionPoller.holds(
+                "the DIR has formed", LIMIT, n.dirJoined.toCompletableFuture()::isDone));
+    TestConditionPoller.holds(
+        "a master",
+        LIMIT,
+        () -> others.removeIf(n -> osd.entities.dirMaster().equals(Optional.of(n.id))));
+    ClusterNodeFixture master =
+        nodes.stream().filter(n -> !others.contains(n)).findFirst().orElseThrow();
+    ClusterNodeFixture cutOff = others.getFirst();
+
+    master.breakLinkTo(cutOff);
+    TestConditionPoller.holds(
+        "both ends report the link",
+        LIMIT,
+        () ->
+            PeerLinks.get(master.system).broken().equals(List.of(cutOff.id))
+                && PeerLinks.get(cutOff.system).broken().equals(List.of(master.id)));
+    int port = osd.port();
+    osd.crash();
+    ClusterNodeFixture restarted = node(4, Role.OSD, port, first.address());
+
+    TestConditionPoller.holds("the OSD serves", LIMIT, () -> cutOff.getsReplyFrom(4));
+    TestConditionPoller.holds(
+        "all are online",
+        LIMIT,
+        () ->
+            Stream.of(master, cutOff, restarted)
+                .map(n -> n.id)
+                .allMatch(cutOff.refreshed()::isOnline));
+  }
+
+  @Test
+  void aNodeStartsItsShardsWithoutTheCoordinator() throws Exception {
+    // This member is the oldest, but never starts a coordinator, as if it had died just now.
+    ActorSystem<?> oldest = ClusterNodeFixture.join(1, Set.of(Role.OSD), dir, 0, CONFIG);
+    try {
+      ClusterNodeFixture osd = node(2, Role.OSD, 0, NodeAddresses.addressOf(oldest));
+
+      TestConditionPoller.holds(
+          "its shards run",
+          LIMIT,
+          () -> osd.getsReplyFrom(2) && osd.hosts(ShardedEntityTypes.LEASE));
+      osd.leave();
+    } finally {
+      oldest.terminate();
+      oldest.getWhenTerminated().toCompletableFuture().join();
+    }
+  }
+}
