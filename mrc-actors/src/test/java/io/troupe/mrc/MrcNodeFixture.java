@@ -118,6 +118,8 @@ public final class MrcNodeFixture implements AutoCloseable {
                         0,
                         0,
                         false,
+                        false,
+                        0,
                         false))
             .toList();
     publish(services);
@@ -129,7 +131,8 @@ public final class MrcNodeFixture implements AutoCloseable {
     List<RegisteredNode> both = ClusterViewCache.get(kit.system()).view().services();
     publish(
         List.of(
-            new RegisteredNode(both.getFirst().record(), true, 0, 0, true, false), both.getLast()));
+            new RegisteredNode(both.getFirst().record(), true, 0, 0, true, false, 0, false),
+            both.getLast()));
     upgraded();
   }
 
@@ -138,7 +141,7 @@ public final class MrcNodeFixture implements AutoCloseable {
     NodeRegistration before =
         NodeRegistrationFixtures.create(
             osd.node(), List.of(Role.OSD), "127.0.0.1:1", Optional.empty(), 1L << 40, 1L << 40);
-    publish(List.of(new RegisteredNode(before.givenUp(), false, 0, 0, false, false)));
+    publish(List.of(new RegisteredNode(before.givenUp(), false, 0, 0, false, false, 0, false)));
   }
 
   /** Publishes a view with the current OSDs and the newest protocol number. */

@@ -8,6 +8,6 @@ public final class RegisteredNodeFixtures {
   private RegisteredNodeFixtures() {}
 
   public static RegisteredNode create(NodeRegistration record, boolean online, long silentMillis) {
-    return new RegisteredNode(record, online, silentMillis, 0, false, false);
+    return new RegisteredNode(record, online, silentMillis, 0, false, false, 0, false);
   }
 }

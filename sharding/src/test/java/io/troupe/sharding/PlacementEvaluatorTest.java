@@ -60,6 +60,8 @@ final class PlacementEvaluatorTest {
                         0,
                         0,
                         false,
+                        false,
+                        0,
                         false))
             .toList(),
         List.of());

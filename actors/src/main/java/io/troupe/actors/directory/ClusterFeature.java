@@ -30,6 +30,9 @@ public enum ClusterFeature {
   /** Sites and read-only replicas. */
   SITES(ProtocolVersions.RELEASE_0_3),
 
+  /** The maintenance of hosts, and the limit on the automatic replacement of OSDs. */
+  MAINTENANCE(ProtocolVersions.RELEASE_0_4),
+
   /** The requests for the placement of stripes and for an OSD's space for shards. */
   SHARD_REPORTS(ProtocolVersions.RELEASE_0_4),
 

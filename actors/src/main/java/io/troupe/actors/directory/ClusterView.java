@@ -58,6 +58,11 @@ public record ClusterView(
     return service(node).filter(RegisteredNode::online).isPresent();
   }
 
+  /** Whether the node's host is in maintenance, and so may stop at any time. */
+  public boolean isInMaintenance(NodeId node) {
+    return service(node).filter(RegisteredNode::isInMaintenance).isPresent();
+  }
+
   /** Returns how many more members can fail without loss of quorum; negative if quorum is lost. */
   public long spare(ReplicaSet set) {
     return set.keepers().spare(this::isOnline);

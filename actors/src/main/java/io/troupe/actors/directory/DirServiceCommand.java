@@ -182,6 +182,22 @@ public sealed interface DirServiceCommand {
    */
   record GetSites(ActorRef<Result<SiteTopology>> replyTo) implements DirServiceCommand {}
 
+  /**
+   * Starts, extends or ends the maintenance of a host. Fails with ENOENT if the host has no node,
+   * and EBUSY if a group would have no quorum without it. Needs {@link ClusterFeature#MAINTENANCE}.
+   *
+   * @param seconds the duration from now on, at most 30 days; 0 ends the maintenance
+   * @param force whether to accept the loss of a quorum
+   */
+  record SetMaintenance(String host, long seconds, boolean force, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
+  /**
+   * Resumes the replacement of the OSDs that are {@link RegisteredNode#replacementPaused} now.
+   * Needs {@link ClusterFeature#MAINTENANCE}.
+   */
+  record ResumeReplacement(ActorRef<Result<Done>> replyTo) implements DirServiceCommand {}
+
   /** Requests the DIR's members and their replication progress. */
   record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirServiceCommand {}
 

@@ -1,6 +1,5 @@
 package io.troupe.actors.directory;
 
-
 /**
  * A registered node as the DIR sees it.
  *
@@ -44,6 +43,6 @@ public record ServiceStatus(
 
   RegisteredNode internal() {
     return new RegisteredNode(
-        record.internal(), online, silentMillis, clockAheadSeconds, drains, gone);
+        record.internal(), online, silentMillis, clockAheadSeconds, drains, gone, 0, false);
   }
 }

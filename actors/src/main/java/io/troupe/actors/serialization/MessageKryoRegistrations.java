@@ -522,6 +522,8 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         ReplicaCommand.GetStripeHealth.class,
         StripeHealth.class,
         StripeHealth.SiteShards.class,
-        ReplicaCommand.GetShardSpace.class);
+        ReplicaCommand.GetShardSpace.class,
+        DirServiceCommand.SetMaintenance.class,
+        DirServiceCommand.ResumeReplacement.class);
   }
 }

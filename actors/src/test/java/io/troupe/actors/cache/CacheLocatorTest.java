@@ -43,6 +43,8 @@ final class CacheLocatorTest {
               0,
               0,
               false,
+              false,
+              0,
               false));
       labels.add(
           new NodePolicies(

@@ -40,6 +40,8 @@ final class UsableSpaceTest {
               0,
               0,
               false,
+              false,
+              0,
               false));
     }
   }

@@ -390,6 +390,30 @@ public final class TroupeAdmin implements AutoCloseable {
     return unwrap(s);
   }
 
+  /** See {@link DirServiceCommand.SetMaintenance}. */
+  @InternalApi
+  public CompletionStage<Done> setMaintenance(String host, Duration duration, boolean force) {
+    return changeMaintenance(
+        r -> new DirServiceCommand.SetMaintenance(host, duration.toSeconds(), force, r));
+  }
+
+  /** See {@link DirServiceCommand.ResumeReplacement}. */
+  @InternalApi
+  public CompletionStage<Done> resumeReplacement() {
+    return changeMaintenance(DirServiceCommand.ResumeReplacement::new);
+  }
+
+  private CompletionStage<Done> changeMaintenance(
+      Function<ActorRef<Result<Done>>, DirServiceCommand> command) {
+    return unwrap(
+        clusterView()
+            .thenCompose(
+                view ->
+                    ClusterFeature.MAINTENANCE.isEnabled(view)
+                        ? cluster.<Done>askDirectory(command)
+                        : UpgradeRequired.<Done>refusal()));
+  }
+
   /** See {@link TroupeClient#keepers()}. */
   public CompletionStage<KeepersStatus> keepers() {
     CompletionStage<Result<KeepersStatus>> s =

@@ -44,7 +44,7 @@ final class RetryingVolumeCreatorTest {
               Optional.empty(),
               1,
               1);
-      services.add(new RegisteredNode(service, n < online, 0, 0, false, false));
+      services.add(new RegisteredNode(service, n < online, 0, 0, false, false, 0, false));
     }
     return new ClusterView(
         ViewVersion.NONE, services, List.of(), Optional.empty(), protocol, List.of());

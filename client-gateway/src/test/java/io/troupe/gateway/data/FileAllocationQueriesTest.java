@@ -38,6 +38,8 @@ final class FileAllocationQueriesTest {
         0,
         0,
         false,
+        false,
+        0,
         false);
   }
 

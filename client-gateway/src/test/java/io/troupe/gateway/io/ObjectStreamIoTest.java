@@ -138,7 +138,7 @@ final class ObjectStreamIoTest {
                   ViewVersion.NONE,
                   List.of(
                       super.view().services().getFirst(),
-                      new RegisteredNode(second, secondIsOnline, 0, 0, false, false)),
+                      new RegisteredNode(second, secondIsOnline, 0, 0, false, false, 0, false)),
                   List.of(),
                   Optional.empty(),
                   ProtocolVersions.NEWEST,
@@ -172,7 +172,9 @@ final class ObjectStreamIoTest {
     @Override
     public ClusterView view() {
       return ClusterViewFixtures.create(
-          ViewVersion.NONE, List.of(new RegisteredNode(osd, true, 0, 0, false, false)), List.of());
+          ViewVersion.NONE,
+          List.of(new RegisteredNode(osd, true, 0, 0, false, false, 0, false)),
+          List.of());
     }
 
     @Override

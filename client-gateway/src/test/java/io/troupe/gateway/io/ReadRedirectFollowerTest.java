@@ -120,6 +120,8 @@ final class ReadRedirectFollowerTest {
         0,
         0,
         false,
+        false,
+        0,
         false);
   }
 

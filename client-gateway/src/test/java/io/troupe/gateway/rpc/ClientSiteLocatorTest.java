@@ -85,6 +85,8 @@ final class ClientSiteLocatorTest {
                             0,
                             0,
                             false,
+                            false,
+                            0,
                             false))
                 .toList(),
             List.of(),

@@ -160,7 +160,7 @@ final class RemoteRpcClientTest {
                 n ->
                     NodeRegistrationFixtures.create(
                         n.id, List.of(Role.MRC), "name" + n.number + ":1", Optional.empty(), 1, 1))
-            .map(record -> new RegisteredNode(record, true, 0, 0, false, false))
+            .map(record -> new RegisteredNode(record, true, 0, 0, false, false, 0, false))
             .toList();
     view.update(ClusterViewFixtures.create(new ViewVersion(1, 1), services, List.of(volume)));
   }

@@ -43,6 +43,8 @@ final class SeedAddressesTest {
         0,
         0,
         false,
+        false,
+        0,
         false);
   }
 

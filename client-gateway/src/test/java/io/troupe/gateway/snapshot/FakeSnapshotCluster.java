@@ -135,6 +135,8 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
                         0,
                         0,
                         false,
+                        false,
+                        0,
                         false))
             .toList();
     RegisteredVolume volume =

@@ -35,6 +35,9 @@ public record PlacementCandidates(
   /** A set with a member that the policy excludes gets files only if no other set can. */
   private static final double LAST_RESORT_WEIGHT = 1e-200;
 
+  /** A host in maintenance gets almost no files, until the other OSDs are nearly full. */
+  private static final double MAINTENANCE_FACTOR = 1e-6;
+
   /**
    * An OSD or a replica set that can receive data.
    *
@@ -64,7 +67,7 @@ public record PlacementCandidates(
             .map(RegisteredNode::record)
             .filter(s -> allowsSingleCopy(s.node()))
             .filter(avoidedCaches().negate())
-            .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weights.of(s.node())))
+            .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weightOf(s.node())))
             .toList()
         : setsForNewFiles(replicas).stream().map(this::candidate).toList();
   }
@@ -106,6 +109,10 @@ public record PlacementCandidates(
     return weights.allows(osd) && SiteList.inPlacement(placement).isPrimary(policies.siteOf(osd));
   }
 
+  private double weightOf(NodeId osd) {
+    return weights.of(osd) * (view.isInMaintenance(osd) ? MAINTENANCE_FACTOR : 1);
+  }
+
   private boolean matches(ReplicaSet set, int replicas) {
     return set.redundancy().number() == replicas
         && policies.placementOfSet(set.number()).equals(placement);
@@ -123,6 +130,9 @@ public record PlacementCandidates(
         online.stream().filter(s -> !set.witnesses().contains(s.node())).toList();
     long free = storing.stream().mapToLong(NodeRegistration::freeBytes).min().orElse(0);
     double weight = storing.stream().mapToDouble(s -> weights.of(s.node())).min().orElse(0);
+    if (set.replicas().stream().anyMatch(view::isInMaintenance)) {
+      weight *= MAINTENANCE_FACTOR;
+    }
     return new Candidate(set.osd(), free, Math.max(weight, LAST_RESORT_WEIGHT));
   }
 }

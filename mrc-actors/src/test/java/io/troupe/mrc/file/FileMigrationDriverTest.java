@@ -115,7 +115,7 @@ final class FileMigrationDriverTest {
             0,
             0,
             Optional.empty());
-    return new RegisteredNode(record, true, 0, 0, drains, false);
+    return new RegisteredNode(record, true, 0, 0, drains, false, 0, false);
   }
 
   private static void publishView(boolean drains, long roomy, long small) {

@@ -64,7 +64,9 @@ final class PlacementCandidatesTest {
   private static ClusterView view(ReplicaSet... sets) {
     return new ClusterView(
         new ViewVersion(1, 1),
-        Stream.of(1, 2, 3).map(n -> new RegisteredNode(osd(n), true, 0, 0, false, false)).toList(),
+        Stream.of(1, 2, 3)
+            .map(n -> new RegisteredNode(osd(n), true, 0, 0, false, false, 0, false))
+            .toList(),
         List.of(),
         Optional.empty(),
         ProtocolVersions.NEWEST,
@@ -171,7 +173,7 @@ final class PlacementCandidatesTest {
         new ClusterView(
             new ViewVersion(1, 2),
             Stream.of(1, 3)
-                .map(n -> new RegisteredNode(osd(n), n == 3, 0, 0, false, false))
+                .map(n -> new RegisteredNode(osd(n), n == 3, 0, 0, false, false, 0, false))
                 .toList(),
             List.of(),
             Optional.empty(),
@@ -199,5 +201,22 @@ final class PlacementCandidatesTest {
     assertThat(ExcludedOsds.of(view(), withCache("auto"), root, 3)).isEmpty();
     assertThat(ExcludedOsds.of(view(), withCache("auto"), new PartitionId(VOLUME, 1), 0)).isEmpty();
     assertThat(ExcludedOsds.of(view(), withCache("on"), root, 3)).containsExactly(node(3));
+  }
+
+  @Test
+  void aHostInMaintenanceIsTheLastChoice() {
+    ClusterView before = view(set(1, 1, 2), set(2, 2, 3));
+    var nodes =
+        before.services().stream()
+            .map(s -> s.postponed(s.record().node().equals(node(1)) ? 60 : 0, false))
+            .toList();
+    var during =
+        new ClusterView(
+            before.version(), nodes, List.of(), Optional.empty(), before.protocol(), before.sets());
+
+    for (int replicas = 1; replicas <= 2; replicas++) {
+      List<Candidate> all = candidates(during).list(replicas);
+      assertThat(all.getFirst().weight()).isPositive().isLessThan(all.getLast().weight() / 10_000);
+    }
   }
 }

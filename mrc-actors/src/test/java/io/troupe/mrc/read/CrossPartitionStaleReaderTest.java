@@ -53,6 +53,8 @@ final class CrossPartitionStaleReaderTest {
         0,
         0,
         false,
+        false,
+        0,
         false);
   }
 

@@ -160,6 +160,8 @@ final class RequestAllowList {
           DirServiceCommand.ChangeFeature _,
           DirServiceCommand.GiveUpNode _,
           DirServiceCommand.DrainOsd _,
+          DirServiceCommand.SetMaintenance _,
+          DirServiceCommand.ResumeReplacement _,
           DirServiceCommand.ChangePartition _,
           DirServiceCommand.GetPartitions _,
           DirServiceCommand.GetPolicies _,

@@ -77,7 +77,9 @@ record StreamShardClient(
         state(status, weights),
         osd.host(),
         osd.zone(),
-        osd.freeBytes(),
+        // This makes it the last choice among equally safe OSDs; ShardSpace asks for its real
+        // space.
+        status.isInMaintenance() ? 0 : osd.freeBytes(),
         weights.allows(osd.node()),
         osd.stream().hashCode(),
         site(sites, siteName),

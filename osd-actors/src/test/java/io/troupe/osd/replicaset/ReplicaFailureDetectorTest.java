@@ -45,7 +45,7 @@ final class ReplicaFailureDetectorTest {
             Optional.empty());
     return new ClusterView(
         ViewVersion.NONE,
-        List.of(new RegisteredNode(osd, online, silentMillis, 0, false, false)),
+        List.of(new RegisteredNode(osd, online, silentMillis, 0, false, false, 0, false)),
         List.of(),
         Optional.empty(),
         ProtocolVersions.FIRST,

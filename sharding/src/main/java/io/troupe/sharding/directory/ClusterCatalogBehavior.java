@@ -221,6 +221,16 @@ final class ClusterCatalogBehavior
             DirServiceCommand.GetKeepers.class,
             (state, c) -> Effect().reply(c.replyTo(), dirStatus(state)))
         .onCommand(PartitionLifecycleRequester.PartitionReply.class, this::onPartitionReply)
+        .onCommand(
+            DirServiceCommand.SetMaintenance.class,
+            (state, c) ->
+                persistAndReply(
+                    core.hosts.set(state, c, self(), clock.instant(), time.instant()), c.replyTo()))
+        .onCommand(
+            DirServiceCommand.ResumeReplacement.class,
+            (state, c) ->
+                persistAndReply(
+                    Result.ok(core.hosts.resumeReplacement(state, time.instant())), c.replyTo()))
         .onCommand(Retry.class, this::retry)
         .onCommand(
             RetryPartition.class,
@@ -282,9 +292,20 @@ final class ClusterCatalogBehavior
         return Effect().persist(next.get()).thenRun(this::publish);
       }
     }
+    Optional<ClusterCatalogState> expired =
+        core.hosts.expire(state, clock.instant(), time.instant());
+    if (expired.isPresent()) {
+      return Effect().persist(expired.get()).thenRun(this::publish);
+    }
+    if (!state.maintenance().isEmpty()) {
+      core.hosts
+          .dirSuccessor(state, self(), leadership.group().status().members(), time.instant())
+          .ifPresent(to -> leadership.group().moveTo(to, () -> {}));
+    }
     Optional<ClusterCatalogState> otherSets =
-        core.maintenance
-            .repairSets(state, masterBalancer::bytes, time.instant())
+        core.cancellations
+            .cancel(state, masterBalancer.currentReports(time.instant()), time.instant())
+            .or(() -> core.maintenance.repairSets(state, masterBalancer::bytes, time.instant()))
             .or(() -> core.maintenance.addSets(state, masterBalancer::bytes, time.instant()));
     if (otherSets.isPresent()) {
       return Effect().persist(otherSets.get()).thenRun(this::publish);
@@ -536,8 +557,12 @@ final class ClusterCatalogBehavior
     };
   }
 
+  private NodeId self() {
+    return ClusterViewCache.get(context.getSystem()).self();
+  }
+
   private Result<KeepersStatus> dirStatus(ClusterCatalogState state) {
-    NodeId self = ClusterViewCache.get(context.getSystem()).self();
+    NodeId self = self();
     PartitionRecord dirMembers =
         state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self)));
     List<MemberStatus> members = leadership.group().status().members();
@@ -562,13 +587,20 @@ final class ClusterCatalogBehavior
         report.partitions().stream().map(PartitionStatus::partition).collect(Collectors.toSet());
     PendingLeadershipTransfers answer =
         new PendingLeadershipTransfers(
-            masterBalancer.handoversFor(
-                state.policies(),
-                report.master(),
-                inReport::contains,
-                state.unreplicatedPartitionCounts(),
-                online::contains,
-                now));
+            state.nodesInMaintenance().contains(report.master())
+                ? masterBalancer.evacuationsFor(
+                    state.policies(),
+                    report.partitions(),
+                    state.unreplicatedPartitionCounts(),
+                    online::contains,
+                    now)
+                : masterBalancer.handoversFor(
+                    state.policies(),
+                    report.master(),
+                    inReport::contains,
+                    state.unreplicatedPartitionCounts(),
+                    online::contains,
+                    now));
     Optional<ClusterCatalogState> changed =
         CatalogMembershipUpdates.reported(state, report.partitions());
     return changed.isEmpty()

@@ -40,6 +40,8 @@ import java.util.stream.Collectors;
  * @param sets the replica sets
  * @param draining the OSDs being drained
  * @param storedPolicies empty if there are none, as before {@link ProtocolVersions#CODES}
+ * @param maintenance the hosts in maintenance; each counts until its entry is removed
+ * @param replaceable the offline OSDs that an operator has exempted from the limit on replacements
  */
 public record ClusterCatalogState(
     List<NodeRegistration> services,
@@ -48,11 +50,16 @@ public record ClusterCatalogState(
     @AddedInLaterRelease int protocol,
     @AddedInLaterRelease List<ReplicaSet> sets,
     @AddedInLaterRelease List<NodeId> draining,
-    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies)
+    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies,
+    @AddedInLaterRelease List<MaintenanceWindow> maintenance,
+    @AddedInLaterRelease List<NodeId> replaceable)
     implements KryoSerializable, Essential {
   /** The legacy format, without the DIR's membership. */
   record Former(List<NodeRegistration> services, List<RegisteredVolume> volumes)
       implements KryoSerializable {}
+
+  /** A host in maintenance, with the end in seconds since the epoch. */
+  public record MaintenanceWindow(String host, long endSeconds) {}
 
   /** Estimated size of one record, without its strings. */
   private static final int SERVICE_BYTES = 100;
@@ -69,7 +76,9 @@ public record ClusterCatalogState(
           ProtocolVersions.FIRST,
           List.of(),
           List.of(),
-          Optional.empty());
+          Optional.empty(),
+          List.of(),
+          List.of());
 
   public ClusterCatalogState {
     services = List.copyOf(services);
@@ -77,6 +86,8 @@ public record ClusterCatalogState(
     protocol = Math.max(protocol, ProtocolVersions.FIRST);
     sets = List.copyOf(sets);
     draining = List.copyOf(draining);
+    maintenance = List.copyOf(maintenance);
+    replaceable = List.copyOf(replaceable);
   }
 
   /** Converts a stored state of either format. */
@@ -89,7 +100,9 @@ public record ClusterCatalogState(
             ProtocolVersions.FIRST,
             List.of(),
             List.of(),
-            Optional.empty())
+            Optional.empty(),
+            List.of(),
+            List.of())
         : (ClusterCatalogState) stored;
   }
 
@@ -107,7 +120,10 @@ public record ClusterCatalogState(
         size += bytes(p);
       }
     }
-    size += (long) MEMBER_BYTES * draining.size();
+    size += (long) MEMBER_BYTES * (draining.size() + replaceable.size());
+    for (MaintenanceWindow w : maintenance) {
+      size += MEMBER_BYTES + bytes(w.host());
+    }
     for (ReplicaSet s : sets) {
       size += bytes(s.keepers()) + (long) MEMBER_BYTES * s.witnesses().size();
     }
@@ -138,7 +154,9 @@ public record ClusterCatalogState(
         protocol,
         sets,
         draining,
-        Optional.of(policies).filter(p -> !p.equals(ClusterPolicies.NONE)));
+        Optional.of(policies).filter(p -> !p.equals(ClusterPolicies.NONE)),
+        maintenance,
+        replaceable);
   }
 
   private static long bytes(PartitionRecord p) {
@@ -169,7 +187,15 @@ public record ClusterCatalogState(
     next.removeIf(v -> v.id().equals(volume.id()));
     next.add(volume);
     return new ClusterCatalogState(
-        services, next, dirGroup, protocol, sets, draining, storedPolicies);
+        services,
+        next,
+        dirGroup,
+        protocol,
+        sets,
+        draining,
+        storedPolicies,
+        maintenance,
+        replaceable);
   }
 
   /** Changes a volume's durability; empty if it is unchanged. */
@@ -209,7 +235,9 @@ public record ClusterCatalogState(
             protocol,
             sets,
             draining,
-            storedPolicies)
+            storedPolicies,
+            maintenance,
+            replaceable)
         .with(policies().with(volume.id(), VolumePolicyNames.DEFAULT));
   }
 
@@ -223,7 +251,15 @@ public record ClusterCatalogState(
     next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
     next.addAll(changed);
     return new ClusterCatalogState(
-        services, volumes, dirGroup, protocol, next, draining, storedPolicies);
+        services,
+        volumes,
+        dirGroup,
+        protocol,
+        next,
+        draining,
+        storedPolicies,
+        maintenance,
+        replaceable);
   }
 
   /** Adds replica sets that belong to a placement policy. */
@@ -238,7 +274,15 @@ public record ClusterCatalogState(
             .map(NodeRegistration::node)
             .collect(Collectors.toSet());
     return new ClusterCatalogState(
-            others, volumes, dirGroup, protocol, sets, draining, storedPolicies)
+            others,
+            volumes,
+            dirGroup,
+            protocol,
+            sets,
+            draining,
+            storedPolicies,
+            maintenance,
+            replaceable)
         .with(
             policies()
                 .withNodes(
@@ -252,12 +296,67 @@ public record ClusterCatalogState(
       next.add(node);
     }
     return new ClusterCatalogState(
-        services, volumes, dirGroup, protocol, sets, next, storedPolicies);
+        services,
+        volumes,
+        dirGroup,
+        protocol,
+        sets,
+        next,
+        storedPolicies,
+        maintenance,
+        replaceable);
+  }
+
+  ClusterCatalogState withMaintenance(List<MaintenanceWindow> windows) {
+    return new ClusterCatalogState(
+        services,
+        volumes,
+        dirGroup,
+        protocol,
+        sets,
+        draining,
+        storedPolicies,
+        windows,
+        replaceable);
+  }
+
+  ClusterCatalogState withReplaceable(List<NodeId> osds) {
+    return new ClusterCatalogState(
+        services, volumes, dirGroup, protocol, sets, draining, storedPolicies, maintenance, osds);
+  }
+
+  /** The end of the maintenance of a service's host; 0 if there is none. */
+  long maintenanceEndSeconds(NodeRegistration service) {
+    for (MaintenanceWindow w : maintenance) {
+      if (!service.isGivenUp() && w.host().equals(service.host())) {
+        return w.endSeconds();
+      }
+    }
+    return 0;
+  }
+
+  boolean isInMaintenance(NodeRegistration service) {
+    return maintenanceEndSeconds(service) != 0;
+  }
+
+  Set<NodeId> nodesInMaintenance() {
+    return services.stream()
+        .filter(this::isInMaintenance)
+        .map(NodeRegistration::node)
+        .collect(Collectors.toSet());
   }
 
   ClusterCatalogState withDirGroup(PartitionRecord others) {
     return new ClusterCatalogState(
-        services, volumes, Optional.of(others), protocol, sets, draining, storedPolicies);
+        services,
+        volumes,
+        Optional.of(others),
+        protocol,
+        sets,
+        draining,
+        storedPolicies,
+        maintenance,
+        replaceable);
   }
 
   /**
@@ -276,7 +375,15 @@ public record ClusterCatalogState(
     return common <= protocol
         ? this
         : new ClusterCatalogState(
-            services, volumes, dirGroup, common, sets, draining, storedPolicies);
+            services,
+            volumes,
+            dirGroup,
+            common,
+            sets,
+            draining,
+            storedPolicies,
+            maintenance,
+            replaceable);
   }
 
   ClusterCatalogState with(NodeRegistration service) {

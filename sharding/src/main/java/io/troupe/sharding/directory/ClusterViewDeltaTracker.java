@@ -154,6 +154,8 @@ final class ClusterViewDeltaTracker {
         && published.clockAheadSeconds() == now.clockAheadSeconds()
         && published.drains() == now.drains()
         && published.gone() == now.gone()
+        && published.maintenanceEndSeconds() == now.maintenanceEndSeconds()
+        && published.replacementPaused() == now.replacementPaused()
         && ServiceRegistrar.sameService(before, after)
         && before.filesOnlyHere().equals(after.filesOnlyHere())
         && before.stays().equals(after.stays())

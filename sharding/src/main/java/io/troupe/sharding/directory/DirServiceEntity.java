@@ -108,6 +108,10 @@ public final class DirServiceEntity {
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.GiveUpNode c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.DrainOsd c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.SetMaintenance c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.ResumeReplacement c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.GetKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.MakeSets c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ChangeDurability c ->

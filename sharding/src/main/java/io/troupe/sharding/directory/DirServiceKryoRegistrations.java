@@ -9,5 +9,6 @@ public final class DirServiceKryoRegistrations implements KryoRegistrations {
     registrar.add(430, ClusterCatalogState.Former.class);
     registrar.add(431, DirServiceBootstrapActor.Standing.class);
     registrar.add(432, ClusterCatalogState.class);
+    registrar.add(433, ClusterCatalogState.MaintenanceWindow.class);
   }
 }

@@ -4,8 +4,10 @@ import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.id.NodeId;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The DIR's decision logic, without Pekko, clock or I/O. Connects the parts that decide on changes
@@ -18,6 +20,8 @@ final class DirServiceStateMachine {
   final ReplicaSetMaintainer maintenance;
   final OsdDrainPlanner drains;
   final VolumePlanner volumes;
+  final HostMaintenancePlanner hosts;
+  final ReplacementCanceller cancellations;
   private final ClusterViewDeltaTracker history = new ClusterViewDeltaTracker();
 
   /** Creates a DIR that treats services as offline until their first heartbeat. */
@@ -42,6 +46,8 @@ final class DirServiceStateMachine {
     this.services = new ServiceRegistrar(limits, liveness, sizeLimit);
     this.sets = new ReplicaSetPlanner(liveness);
     this.maintenance = new ReplicaSetMaintainer(limits, liveness, sets, sizeLimit);
+    this.hosts = new HostMaintenancePlanner(liveness);
+    this.cancellations = new ReplacementCanceller(liveness);
     this.drains = new OsdDrainPlanner(liveness, sets);
     this.volumes = new VolumePlanner(liveness, sets, sizeLimit);
   }
@@ -69,6 +75,7 @@ final class DirServiceStateMachine {
 
   private void updateHistory(ClusterCatalogState state, Instant now) {
     history.updatePolicies(services.policies(state));
+    Set<NodeId> paused = liveness.pausedReplacements(state, now);
     history.update(
         state.services().stream()
             .map(
@@ -76,7 +83,8 @@ final class DirServiceStateMachine {
                     liveness
                         .status(s, now)
                         .draining(state.draining().contains(s.node()))
-                        .gone(liveness.needsReplacement(s, now)))
+                        .gone(liveness.isGone(state, s, paused, now))
+                        .postponed(state.maintenanceEndSeconds(s), paused.contains(s.node())))
             .toList(),
         state.volumes(),
         state.dirGroup(),

@@ -79,7 +79,10 @@ public final class LocalClusterCatalogReader {
                 new ClusterView(
                     ViewVersion.NONE,
                     state.services().stream()
-                        .map(s -> new RegisteredNode(s, false, Long.MAX_VALUE, 0, false, false))
+                        .map(
+                            s ->
+                                new RegisteredNode(
+                                    s, false, Long.MAX_VALUE, 0, false, false, 0, false))
                         .toList(),
                     state.volumes(),
                     state.dirGroup(),

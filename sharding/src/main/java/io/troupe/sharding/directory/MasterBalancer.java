@@ -83,7 +83,7 @@ final class MasterBalancer {
   private final Map<PartitionId, Instant> cooldowns = new HashMap<>();
 
   /**
-   * A request to return a master to its site.
+   * A request to return a master to its site, or to move it off a host in maintenance.
    *
    * @param failures the number of requests before it that had no effect
    */
@@ -272,16 +272,7 @@ final class MasterBalancer {
                 p,
                 masterCounts(unreplicatedCounts),
                 online.and(n -> mayReturnTo(p.partition(), n, now)))
-            .ifPresent(
-                to -> {
-                  lastReturns.merge(
-                      p.partition(),
-                      new ReturnAttempt(to, now, 0),
-                      (last, first) -> new ReturnAttempt(to, now, last.failures() + 1));
-                  // The next choice counts this hand-over as load.
-                  pendingHandovers.put(p.partition(), new PendingHandover(to, until));
-                  handovers.add(new LeadershipTransferRequest(p.partition(), to));
-                });
+            .ifPresent(to -> handovers.add(attempt(p.partition(), to, now)));
       }
     }
     if (handovers.isEmpty() && !interval.isZero() && !now.isBefore(nextAt)) {
@@ -295,6 +286,40 @@ final class MasterBalancer {
     }
     handovers.forEach(h -> pendingHandovers.put(h.partition(), new PendingHandover(h.to(), until)));
     return handovers;
+  }
+
+  /**
+   * Like {@link #handoversFor}, for a master in maintenance. It hands over everything, to another
+   * site if necessary.
+   */
+  List<LeadershipTransferRequest> evacuationsFor(
+      ClusterPolicies policies,
+      List<PartitionStatus> own,
+      Map<NodeId, Long> unreplicatedCounts,
+      Predicate<NodeId> online,
+      Instant now) {
+    List<LeadershipTransferRequest> handovers = new ArrayList<>();
+    for (PartitionStatus p : own) {
+      manualMoves.remove(p.partition());
+      if (isReturnDue(p.partition(), now)) {
+        Map<NodeId, Long> counts = masterCounts(unreplicatedCounts);
+        Predicate<NodeId> eligible = online.and(n -> mayReturnTo(p.partition(), n, now));
+        returnTarget(policies, p, counts, eligible)
+            .or(() -> returnTarget(ClusterPolicies.NONE, p, counts, eligible))
+            .ifPresent(to -> handovers.add(attempt(p.partition(), to, now)));
+      }
+    }
+    return handovers;
+  }
+
+  private LeadershipTransferRequest attempt(PartitionId partition, NodeId to, Instant now) {
+    lastReturns.merge(
+        partition,
+        new ReturnAttempt(to, now, 0),
+        (last, first) -> new ReturnAttempt(to, now, last.failures() + 1));
+    // The next choice counts this hand-over as load.
+    pendingHandovers.put(partition, new PendingHandover(to, now.plus(HANDOVER_TIMEOUT)));
+    return new LeadershipTransferRequest(partition, to);
   }
 
   /**

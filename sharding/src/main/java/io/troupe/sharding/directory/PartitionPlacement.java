@@ -126,6 +126,7 @@ final class PartitionPlacement {
                   left, members.stream().map(NodeRegistration::node).toList(), metadataReplicas),
               Comparator.comparing((NodeRegistration s) -> !current.contains(s.node()))
                   .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(members, s))
+                  .thenComparing(state::isInMaintenance)
                   .thenComparing(s -> load.getOrDefault(s.node(), 0))
                   .thenComparing(s -> s.node().toString()));
       left.remove(next);

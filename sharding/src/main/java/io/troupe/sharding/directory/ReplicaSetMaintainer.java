@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -61,20 +62,27 @@ final class ReplicaSetMaintainer {
     }
     List<NodeRegistration> online = liveness.onlineOsds(state, now);
     List<NodeRegistration> eligibleOsds = liveness.eligibleOsds(state, now);
-    List<ReplicaSet> healed =
-        ReplicaSetPlacement.repair(
-            planner.rules(state, now),
-            state.sets(),
-            online,
-            eligibleOsds,
-            node -> liveness.needsReplacement(state, node, now),
-            bytes);
+    Function<List<NodeRegistration>, List<ReplicaSet>> repairOn =
+        targets ->
+            ReplicaSetPlacement.repair(
+                planner.rules(state, now),
+                state.sets(),
+                online,
+                targets,
+                liveness.needsReplacement(state, now),
+                bytes);
+    // A host in maintenance is the last resort, because its stop would interrupt the backfill.
+    List<NodeRegistration> staying =
+        eligibleOsds.stream().filter(s -> !state.isInMaintenance(s)).toList();
+    List<ReplicaSet> healed = repairOn.apply(staying);
+    if (healed.isEmpty() && staying.size() < eligibleOsds.size()) {
+      healed = repairOn.apply(eligibleOsds);
+    }
     if (!healed.isEmpty()) {
       return Optional.of(state.with(healed));
     }
     List<ReplicaSet> witnessed =
-        witnesses.changes(
-            state, eligibleOsds, node -> liveness.needsReplacement(state, node, now), now);
+        witnesses.changes(state, eligibleOsds, liveness.needsReplacement(state, now), now);
     if (!witnessed.isEmpty()) {
       return Optional.of(state.with(witnessed));
     }
@@ -104,7 +112,7 @@ final class ReplicaSetMaintainer {
         state.sets(),
         online,
         leaving::contains,
-        !limits.balanceInterval().isZero(),
+        !limits.balanceInterval().isZero() && state.maintenance().isEmpty(),
         bytes);
   }
 
@@ -147,6 +155,7 @@ final class ReplicaSetMaintainer {
         .filter(
             s ->
                 s.sets().size() > state.sets().size()
+                    && state.maintenance().isEmpty()
                     && !sizeLimit.isFull(s)
                     && isRebalanced(state, bytes, now));
   }
@@ -170,7 +179,7 @@ final class ReplicaSetMaintainer {
     return ReplicaSetPlacement.isStable(state.sets(), online)
         && state.sets().stream()
             .flatMap(s -> s.keepers().keepers().stream())
-            .allMatch(n -> onlineNodes.contains(n) || liveness.needsReplacement(state, n, now))
+            .allMatch(liveness.needsReplacement(state, now).or(onlineNodes::contains))
         && move(state, online, bytes, now).isEmpty();
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.RegisteredNode;
@@ -16,6 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Tracks heartbeats, and tells which services are online, silent or lost. Pure, and in memory only.
@@ -29,6 +32,9 @@ final class ServiceLiveness {
 
   /** A clock's offset is taken from the fastest of this many heartbeats. */
   private static final int CLOCK_SAMPLES = 10;
+
+  /** Automatic replacement pauses while more than a quarter of the OSDs are offline. */
+  private static final int MAX_OFFLINE_DIVISOR = 4;
 
   /**
    * The last heartbeat of a service.
@@ -110,6 +116,8 @@ final class ServiceLiveness {
         silent,
         Math.abs(ahead) < CLOCK_SKEW_THRESHOLD_MILLIS ? 0 : ahead / 1000,
         false,
+        false,
+        0,
         false);
   }
 
@@ -118,7 +126,8 @@ final class ServiceLiveness {
    * later, and counts as online.
    */
   private RegisteredNode inheritedStatus(NodeRegistration stored, Instant now) {
-    RegisteredNode offline = new RegisteredNode(stored, false, Long.MAX_VALUE, 0, false, false);
+    RegisteredNode offline =
+        new RegisteredNode(stored, false, Long.MAX_VALUE, 0, false, false, 0, false);
     long since = silentMillis(started, now);
     if (inheritedView.isEmpty() || since > limits.offlineAfter().toMillis()) {
       return offline;
@@ -127,10 +136,10 @@ final class ServiceLiveness {
         inheritedView
             .get()
             .service(stored.node())
-            .orElse(new RegisteredNode(stored, true, 0, 0, false, false));
+            .orElse(new RegisteredNode(stored, true, 0, 0, false, false, 0, false));
     return inherited.online()
         ? new RegisteredNode(
-            inherited.record(), true, inherited.silentMillis() + since, 0, false, false)
+            inherited.record(), true, inherited.silentMillis() + since, 0, false, false, 0, false)
         : offline;
   }
 
@@ -152,19 +161,63 @@ final class ServiceLiveness {
         Objects.requireNonNull(heartbeats.get(online.node())).since().plus(minDuration));
   }
 
-  boolean needsReplacement(ClusterCatalogState state, NodeId node, Instant now) {
-    Optional<NodeRegistration> known =
-        state.services().stream().filter(s -> s.node().equals(node)).findFirst();
-    return known.isEmpty() || !known.get().has(Role.OSD) || needsReplacement(known.get(), now);
+  /** Unlike an offline service, a silent one has had time to send this DIR a heartbeat. */
+  boolean isSilent(NodeId node, Instant now) {
+    return silence(node, now).compareTo(limits.offlineAfter()) > 0;
+  }
+
+  /** Selects the nodes that sets must replace: those that are gone, unknown or no OSDs. */
+  Predicate<NodeId> needsReplacement(ClusterCatalogState state, Instant now) {
+    Set<NodeId> paused = pausedReplacements(state, now);
+    Set<NodeId> staying =
+        state.services().stream()
+            .filter(s -> s.has(Role.OSD) && !isGone(state, s, paused, now))
+            .map(NodeRegistration::node)
+            .collect(Collectors.toSet());
+    return node -> !staying.contains(node);
   }
 
   /**
-   * Whether the service is decommissioned, or an OSD that has been silent for the replacement time.
+   * Whether the service is decommissioned, or an OSD that has been silent for the replacement time
+   * and is not waited for.
+   *
+   * @param paused the result of {@link #pausedReplacements}
    */
-  boolean needsReplacement(NodeRegistration service, Instant now) {
+  boolean isGone(
+      ClusterCatalogState state, NodeRegistration service, Set<NodeId> paused, Instant now) {
     return service.isGivenUp()
         || (service.has(Role.OSD)
-            && silence(service.node(), now).compareTo(limits.replaceAfter()) > 0);
+            && silence(service.node(), now).compareTo(limits.replaceAfter()) > 0
+            && !state.isInMaintenance(service)
+            && !paused.contains(service.node()));
+  }
+
+  /**
+   * The offline OSDs, if there are too many to replace. Such an outage is usually one of power or
+   * of the network, and rebuilding would fill the remaining disks. The OSDs of a single host are
+   * never too many, and those that have been replaced already do not count.
+   */
+  Set<NodeId> pausedReplacements(ClusterCatalogState state, Instant now) {
+    List<NodeRegistration> osds = state.services().stream().filter(s -> s.has(Role.OSD)).toList();
+    List<NodeRegistration> silent =
+        osds.stream().filter(s -> isSilent(s.node(), now) && !state.isInMaintenance(s)).toList();
+    if (!ClusterFeature.MAINTENANCE.isEnabled(state.protocol())
+        || !areTooMany(silent, osds.size())) {
+      return Set.of();
+    }
+    Set<NodeId> needed = new HashSet<>();
+    state.sets().forEach(set -> needed.addAll(set.keepers().wanted()));
+    state.replaceable().forEach(needed::remove);
+    List<NodeRegistration> missing =
+        silent.stream().filter(s -> needed.contains(s.node())).toList();
+    return areTooMany(missing, osds.size() - silent.size() + missing.size())
+        ? missing.stream().map(NodeRegistration::node).collect(Collectors.toSet())
+        : Set.of();
+  }
+
+  private static boolean areTooMany(List<NodeRegistration> offline, int osds) {
+    return offline.size() * MAX_OFFLINE_DIVISOR > osds
+        && offline.stream().map(NodeRegistration::host).distinct().count() > 1;
   }
 
   /**
@@ -198,6 +251,7 @@ final class ServiceLiveness {
   Set<NodeId> masterCandidates(ClusterCatalogState state, Instant now) {
     Set<NodeId> nodes = new HashSet<>(confirmedOnline(state, Role.MRC, now));
     eligibleOsds(state, now).forEach(s -> nodes.add(s.node()));
+    nodes.removeAll(state.nodesInMaintenance());
     return nodes;
   }
 }

@@ -45,6 +45,8 @@ final class ClusterViewDeltaTrackerTest {
         0,
         0,
         false,
+        false,
+        0,
         false);
   }
 
@@ -165,6 +167,8 @@ final class ClusterViewDeltaTrackerTest {
               0,
               0,
               false,
+              false,
+              0,
               false));
     }
     return all;
@@ -213,6 +217,8 @@ final class ClusterViewDeltaTrackerTest {
             0,
             0,
             false,
+            false,
+            0,
             false));
   }
 }

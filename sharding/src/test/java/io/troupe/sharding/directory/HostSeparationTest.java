@@ -58,6 +58,8 @@ final class HostSeparationTest {
               0,
               0,
               false,
+              false,
+              0,
               false));
     }
   }

@@ -198,7 +198,7 @@ final class ClusterSim
                     Optional.empty(),
                     1L << 30,
                     1L << 30))
-        .map(osd -> new RegisteredNode(osd, true, 0, 0, false, false))
+        .map(osd -> new RegisteredNode(osd, true, 0, 0, false, false, 0, false))
         .toList();
   }
 

@@ -99,6 +99,8 @@ public final class SimCaches {
               0,
               0,
               false,
+              false,
+              0,
               false));
       labels.add(
           new NodePolicies(

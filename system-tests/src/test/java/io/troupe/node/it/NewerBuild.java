@@ -100,8 +100,8 @@ final class NewerBuild {
         """);
     b.patch(
         SHARDING + "directory/ClusterCatalogState.java",
-        "    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies)",
-        "    @AddedInLaterRelease Optional<ClusterPolicies> storedPolicies,\n"
+        "    @AddedInLaterRelease List<NodeId> replaceable)",
+        "    @AddedInLaterRelease List<NodeId> replaceable,\n"
             + "    @AddedInLaterRelease String motto)");
     b.patch(
         SHARDING + "directory/ClusterCatalogState.java",
@@ -114,9 +114,12 @@ final class NewerBuild {
             int protocol,
             List<ReplicaSet> sets,
             List<NodeId> draining,
-            Optional<ClusterPolicies> storedPolicies) {
+            Optional<ClusterPolicies> storedPolicies,
+            List<MaintenanceWindow> maintenance,
+            List<NodeId> replaceable) {
           this(
               services, volumes, dirGroup, protocol, sets, draining, storedPolicies,
+              maintenance, replaceable,
               protocol >= %d ? "onward" : "");
         }
 

@@ -106,7 +106,7 @@ public final class ClusterHealthWarnings {
       }
     } else if (replicaSetHealth.unavailableSetsOf(r.node()) > 0 || coding.mayNeed(r.node())) {
       lines.add("node %s is offline, and data is unavailable: restart it".formatted(r.address()));
-    } else {
+    } else if (!view.isInMaintenance(r.node()) || OsdTableRow.mayHaveUnreplicatedFiles(view, r)) {
       String remove =
           r.roles().equals(List.of(Role.OSD)) ? "troupe osd remove " : "troupe decommission ";
       lines.add(

@@ -49,6 +49,8 @@ public final class StatusCommand implements Callable<Integer> {
       List<String> concerns = new ArrayList<>(ClusterHealthWarnings.of(view, partitions, coding));
       ClusterPolicies policies = troupe.await(troupe.admin().policies());
       SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions);
+      MaintenanceReport maintenance = new MaintenanceReport(view);
+      concerns.addAll(0, maintenance.lines(Instant.now()));
       concerns.addAll(sites.warnings());
       concerns.addAll(PluginWarnings.of(view, policies));
       concerns.addAll(LostAndFoundWarnings.fetch(troupe, view));
@@ -69,6 +71,8 @@ public final class StatusCommand implements Callable<Integer> {
                     ReplicaSetHealth.of(view, partitions, coding).json(),
                     "coding",
                     coding.json(),
+                    "maintenance",
+                    maintenance.json(),
                     "concerns",
                     concerns)));
       } else {

@@ -186,7 +186,7 @@ class ClusterHealthWarningsTest {
 
     assertThat(
             concerns(
-                List.of(new RegisteredNode(r, true, 0, -90, false, false)),
+                List.of(new RegisteredNode(r, true, 0, -90, false, false, 0, false)),
                 List.of(PartitionRecord.first(List.of(node(1))))))
         .containsExactly("the clock of node h:1 is 90 s behind: run NTP on all nodes");
   }
