@@ -55,6 +55,7 @@ public final class DataDirectory implements AutoCloseable {
    */
   static final String ACCEPT_LOSS_SETTING = "troupe.node.accept-data-loss";
 
+  static final String LOCK_FILE = "node.lock";
   private static final String NODE_ID_FILE = "node.id";
   private static final String LOST_PREFIX = "lost-";
   private static final String WITHOUT_CONTENT =
@@ -109,7 +110,7 @@ public final class DataDirectory implements AutoCloseable {
       throw new IOException("data directory " + root + " is not a directory", e);
     }
     DataDirectoryFormat.check(root);
-    FileChannel lockFile = FileChannel.open(root.resolve("node.lock"), CREATE, WRITE);
+    FileChannel lockFile = FileChannel.open(root.resolve(LOCK_FILE), CREATE, WRITE);
     try {
       lock(lockFile, root);
       NodeId node = identify(root, osd, acceptedLoss);
@@ -201,6 +202,11 @@ public final class DataDirectory implements AutoCloseable {
         part(root.resolve("objects"), f -> f.startsWith("segment-")),
         Files.exists(root.resolve(ClusterPeerStore.ADDRESSES))
             || Files.exists(root.resolve(ClusterPeerStore.CLUSTER)));
+  }
+
+  /** Whether a node has started in that directory. */
+  public static boolean hasStarted(Path root) {
+    return Files.exists(root.resolve(NODE_ID_FILE));
   }
 
   /** Whether a store was ever opened there. */

@@ -14,11 +14,11 @@ import java.nio.file.StandardCopyOption;
 import java.util.Set;
 
 /** Writes small files atomically and durably, accessible to their owner only. */
-final class DurableFileWriter {
+public final class DurableFileWriter {
   private DurableFileWriter() {}
 
   /** Creates or replaces a file, which is durable on return. */
-  static void write(Path directory, String name, String text) throws IOException {
+  public static void write(Path directory, String name, String text) throws IOException {
     Path temporary = directory.resolve(name + ".new");
     Files.deleteIfExists(temporary);
     try (FileChannel c =
@@ -40,8 +40,17 @@ final class DurableFileWriter {
   /** Creates a directory durably. Its parent must exist. */
   static void makeDirectory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
+      requireNoBrokenLink(directory);
       Files.createDirectory(directory, DataDirectoryPermissions.DIRECTORY);
       syncDirectory(directory.resolveSibling("."));
+    }
+  }
+
+  static void requireNoBrokenLink(Path path) throws IOException {
+    if (Files.isSymbolicLink(path) && Files.notExists(path)) {
+      throw new IOException(
+          "%s links to %s, which is missing: is a disk not mounted?"
+              .formatted(path, Files.readSymbolicLink(path)));
     }
   }
 

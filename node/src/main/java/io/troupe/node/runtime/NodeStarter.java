@@ -78,12 +78,15 @@ final class NodeStarter {
   /** See {@link NodeRuntime#start}. */
   static NodeRuntime start(NodeOptions options) throws IOException, InterruptedException {
     checkSettings(options);
+    DataDiskGuard disk = DataDiskGuard.ofThisMachine(options.config());
+    disk.requireMounted(options.data());
     DataDirectory data =
         DataDirectory.open(
             options.data(),
             options.roles().contains(Role.OSD),
             options.config().getString(DataDirectory.ACCEPT_LOSS_SETTING));
     try {
+      disk.record(data.root());
       return start(options, data);
     } catch (IOException | InterruptedException | RuntimeException e) {
       data.close();

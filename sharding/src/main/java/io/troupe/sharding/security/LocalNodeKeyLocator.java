@@ -60,6 +60,11 @@ public final class LocalNodeKeyLocator {
     return NodeKeySearchPath.writeDirectory(config).resolve(name(hostPort));
   }
 
+  /** The directory in which this process records its nodes. */
+  public static Path writeDirectory(Config config) {
+    return NodeKeySearchPath.writeDirectory(config);
+  }
+
   /** The directories in which a client looks for such files. */
   public static List<Path> searchDirectories(Config config) {
     return NodeKeySearchPath.searchPath(config, true);

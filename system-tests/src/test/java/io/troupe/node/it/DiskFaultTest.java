@@ -40,7 +40,16 @@ final class DiskFaultTest {
   private TroupeProcess up() throws IOException {
     return TroupeProcess.start(
         "is mounted on",
-        List.of("up", "--mount", mount.toString(), "--data", data.toString(), "--port", "0"));
+        List.of(
+            "up",
+            "--mount",
+            mount.toString(),
+            "--data",
+            data.toString(),
+            "--port",
+            "0",
+            "-Dtroupe.security=none",
+            TroupeProcess.localNodes(dir)));
   }
 
   @Test
