@@ -49,6 +49,7 @@ final class HelpExamples {
       troupe directory add node4:2551
       troupe directory remove node3:2551
       troupe directory replace node3:2551 node4:2551
+      troupe osd add /mnt/disk1 /mnt/disk2 --index /mnt/ssd --join @token
       troupe osd list
       troupe osd drain node3:2551
       troupe osd undrain node3:2551

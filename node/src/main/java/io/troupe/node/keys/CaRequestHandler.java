@@ -35,7 +35,9 @@ public final class CaRequestHandler {
    */
   public static final String JOIN = "join";
 
-  /** Request fields: roles, validity in seconds. Reply: a token. */
+  /**
+   * Request fields: roles, validity in seconds, and optionally the number of nodes. Reply: a token.
+   */
   public static final String INVITE = "invite";
 
   /**
@@ -58,6 +60,9 @@ public final class CaRequestHandler {
 
   private static final Duration MAX_TOKEN_LIFETIME = Duration.ofDays(1);
   private static final int MAX_UNUSED_TOKENS = 10_000;
+  private static final int MAX_NODES_PER_TOKEN = 1_000;
+
+  private record Invitation(JoinToken token, int remainingNodes) {}
 
   /** The other nodes. */
   public interface ClusterPeers {
@@ -84,7 +89,7 @@ public final class CaRequestHandler {
   private final InstantSource clock;
 
   /** Unused tokens by secret. They are lost when the process exits. */
-  private final Map<String, JoinToken> unusedTokens = new ConcurrentHashMap<>();
+  private final Map<String, Invitation> unusedTokens = new ConcurrentHashMap<>();
 
   public CaRequestHandler(
       CertificateAuthority authority,
@@ -125,12 +130,13 @@ public final class CaRequestHandler {
               + certificateSubject);
     }
     return switch (requestType) {
-      case INVITE + "/2" ->
+      case INVITE + "/2", INVITE + "/3" ->
           List.of(
               invite(
                   at,
                   CertificateSubject.roles(fields.get(1)),
-                  Duration.ofSeconds(Long.parseLong(fields.get(2)))));
+                  Duration.ofSeconds(Long.parseLong(fields.get(2))),
+                  fields.size() > 3 ? Integer.parseInt(fields.get(3)) : 1));
       case INVITE_USERS + "/0" -> List.of(inviteUsers(at));
       case CREATE + "/2" ->
           List.of(
@@ -155,7 +161,11 @@ public final class CaRequestHandler {
     return PemCodec.of(authority.certify(certificateSubject, key, clock.instant(), lifetime));
   }
 
-  private String invite(CaEndpoint at, Set<Role> roles, Duration valid) {
+  private String invite(CaEndpoint at, Set<Role> roles, Duration valid, int nodes) {
+    if (nodes < 1 || nodes > MAX_NODES_PER_TOKEN) {
+      throw new IllegalArgumentException(
+          "a join token admits 1 to " + MAX_NODES_PER_TOKEN + " nodes");
+    }
     if (roles.isEmpty() || !valid.isPositive() || valid.compareTo(MAX_TOKEN_LIFETIME) > 0) {
       throw new IllegalArgumentException(
           "a join token needs at least one role and can be valid for at most one day");
@@ -168,9 +178,12 @@ public final class CaRequestHandler {
     }
     JoinToken token =
         JoinToken.generate(at.seed(), at.port(), authority, roles, clock.instant().plus(valid));
-    unusedTokens.put(token.secret(), token);
+    unusedTokens.put(token.secret(), new Invitation(token, nodes));
     LOG.info(
-        "event=invited roles=\"{}\" until={}", CertificateSubject.kind(roles), token.expiresAt());
+        "event=invited roles=\"{}\" until={} count={}",
+        CertificateSubject.kind(roles),
+        token.expiresAt(),
+        nodes);
     return token.encode();
   }
 
@@ -185,21 +198,26 @@ public final class CaRequestHandler {
         .encode();
   }
 
-  private boolean isExpired(JoinToken token) {
-    return clock.instant().isAfter(token.expiresAt());
+  private boolean isExpired(Invitation invitation) {
+    return clock.instant().isAfter(invitation.token().expiresAt());
   }
 
   private synchronized List<String> join(String secret, String name, PublicKey key)
       throws IOException {
-    JoinToken token = unusedTokens.get(secret);
-    if (token == null || isExpired(token)) {
+    Invitation invitation = unusedTokens.get(secret);
+    if (invitation == null || isExpired(invitation)) {
       throw new IllegalArgumentException(
           "the token was already used or has expired; create another with troupe invite");
     }
-    CertificateSubject certificateSubject = CertificateSubject.withNewId(name, token.roles());
+    CertificateSubject certificateSubject =
+        CertificateSubject.withNewId(name, invitation.token().roles());
     List<String> reply = new ArrayList<>();
     reply.add(issue(certificateSubject, key));
-    unusedTokens.remove(secret);
+    if (invitation.remainingNodes() > 1) {
+      unusedTokens.put(secret, new Invitation(invitation.token(), invitation.remainingNodes() - 1));
+    } else {
+      unusedTokens.remove(secret);
+    }
     reply.add(
         certificateSubject.isCertificateAuthority() ? PemCodec.of(authority.tlsCredentials()) : "");
     reply.addAll(issuedKeyRegistry.lines());

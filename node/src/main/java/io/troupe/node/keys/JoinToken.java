@@ -17,8 +17,8 @@ import java.util.HexFormat;
 import java.util.Set;
 
 /**
- * A single-use invitation for a node. It is encoded as {@code troupe1.} followed by these fields in
- * base64url:
+ * An invitation for a fixed number of nodes. It is encoded as {@code troupe1.} followed by these
+ * fields in base64url:
  *
  * <pre>
  *   0 CA fingerprint | 32 secret | 48 expiry, seconds i64 | 56 CA port u16

@@ -122,6 +122,16 @@ final class NodeKeyEnrolment {
         : SecurityMode.NONE;
   }
 
+  /** Fetches the key of a new node, if its cluster issues keys. */
+  void fetchBeforeFirstStart() throws IOException {
+    if (mode() != SecurityMode.NONE && !hasConfiguredKey()) {
+      if (options.token().isEmpty() && seedToken.isEmpty()) {
+        seedToken = seedSecurityProbe.requestToken();
+      }
+      var unused = key();
+    }
+  }
+
   private boolean has(String file) {
     return Files.exists(root.resolve(file));
   }

@@ -89,6 +89,17 @@ final class CaRequestHandlerTest {
   }
 
   @Test
+  void tokenAdmitsTheRequestedNumberOfNodes() throws Exception {
+    JoinToken token =
+        JoinToken.decode(request(DIR, CaRequestHandler.INVITE, "osd", "60", "2").getFirst());
+
+    assertThat(bearer(join(token)).id()).isNotEqualTo(bearer(join(token)).id());
+    assertThatThrownBy(() -> join(token)).hasMessageContaining("already used");
+    assertThatThrownBy(() -> request(DIR, CaRequestHandler.INVITE, "osd", "60", "0"))
+        .hasMessageContaining("admits 1 to");
+  }
+
+  @Test
   void onlyDirNodesReceiveTheCaKey() throws Exception {
     assertThat(join(invite("mrc osd gateway")).get(1)).isEmpty();
     assertThat(PemCodec.key(join(invite("dir")).get(1)))

@@ -7,7 +7,9 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.config.ConfigurationLoader;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -78,6 +80,16 @@ public final class CommonOptions {
             : ConfigFactory.parseMap(Map.of(TlsKeyFile.KEY, key.toString()), "the command line")
                 .withFallback(overrides);
     return ConfigurationLoader.load(Optional.ofNullable(file), keys, withKey);
+  }
+
+  /** The arguments that pass {@code -D} and {@code --key} on to another command. */
+  public List<String> settingArguments() {
+    List<String> arguments = new ArrayList<>();
+    keys.forEach((name, value) -> arguments.add("-D" + name + "=" + value));
+    if (key != null) {
+      arguments.add("--key=" + key.toAbsolutePath());
+    }
+    return arguments;
   }
 
   private void setLogLevel() {

@@ -6,6 +6,7 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.keys.CaRequestHandler;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "invite",
     description =
-        "Print a single-use token with which a node joins a secured cluster (troupe node"
+        "Print a token with which a node joins a secured cluster (troupe node"
             + " --join TOKEN), or the login string for users (troupe login STRING).",
     mixinStandardHelpOptions = true)
 public final class CreateJoinTokenCommand implements Callable<Integer> {
@@ -47,6 +48,14 @@ public final class CreateJoinTokenCommand implements Callable<Integer> {
   private int minutes = 30;
 
   @Option(
+      names = "--count",
+      paramLabel = "N",
+      description =
+          "number of nodes that the token admits, such as one for each disk of troupe osd add"
+              + " (default: ${DEFAULT-VALUE})")
+  private int count = 1;
+
+  @Option(
       names = "--users",
       description =
           "print the login string, which is the same for all users, does not expire and is"
@@ -59,6 +68,9 @@ public final class CreateJoinTokenCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "specify either --roles or --users");
     }
     if (isForUsers) {
+      if (count != 1) {
+        throw new ParameterException(spec.commandLine(), "--count cannot be combined with --users");
+      }
       if (spec.commandLine().getParseResult().hasMatchedOption("--minutes")) {
         throw new ParameterException(
             spec.commandLine(),
@@ -69,14 +81,14 @@ public final class CreateJoinTokenCommand implements Callable<Integer> {
       return 0;
     }
     String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
+    List<String> fields =
+        new ArrayList<>(
+            List.of(CaRequestHandler.INVITE, CertificateSubject.kind(Set.copyOf(roles)), seconds));
+    if (count != 1) {
+      fields.add(Integer.toString(count)); // nodes before release 0.4 refuse this field
+    }
     System.out.println(
-        caOptions
-            .request(
-                CommonOptions.of(parent),
-                CaRequestHandler.INVITE,
-                CertificateSubject.kind(Set.copyOf(roles)),
-                seconds)
-            .getFirst());
+        caOptions.request(CommonOptions.of(parent), fields.toArray(String[]::new)).getFirst());
     return 0;
   }
 }
