@@ -54,6 +54,8 @@ final class HelpExamples {
       troupe osd drain node3:2551
       troupe osd undrain node3:2551
       troupe osd remove node3:2551
+      troupe maintenance node3 --for 4h
+      troupe maintenance node3 --end
       troupe decommission node3:2551
       troupe invite --roles osd
       troupe login @login.txt

@@ -42,7 +42,14 @@ final class HelpLayout {
           new Group("Snapshots and backup", List.of("snapshot", "backup")),
           new Group(
               "Cluster",
-              List.of("status", "osd", "partition", "directory", "decommission", "plugins")),
+              List.of(
+                  "status",
+                  "osd",
+                  "partition",
+                  "directory",
+                  "maintenance",
+                  "decommission",
+                  "plugins")),
           new Group("Access", List.of("invite", "login", "client", "key", "audit")),
           new Group(
               "Diagnosis and repair",

@@ -3,6 +3,7 @@ package io.troupe.node.cli;
 import io.troupe.node.cli.backup.BackupCommand;
 import io.troupe.node.cli.cluster.DecommissionCommand;
 import io.troupe.node.cli.cluster.DirMembershipCommand;
+import io.troupe.node.cli.cluster.MaintenanceCommand;
 import io.troupe.node.cli.cluster.OsdAdminCommand;
 import io.troupe.node.cli.cluster.PartitionAdminCommand;
 import io.troupe.node.cli.cluster.RecoverCommand;
@@ -86,6 +87,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       SnapshotCommand.class,
       DirMembershipCommand.class,
       OsdAdminCommand.class,
+      MaintenanceCommand.class,
       DecommissionCommand.class,
       DecommissionCommand.LegacyGiveUpAlias.class,
       RecoverCommand.class,

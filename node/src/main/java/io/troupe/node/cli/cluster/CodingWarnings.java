@@ -93,15 +93,21 @@ record CodingWarnings(ClusterView view, CodedSetsReport coding) {
     boolean waits =
         offlineHolders(status -> true).stream()
             .anyMatch(r -> view.service(r.node()).filter(s -> !s.gone()).isPresent());
+    boolean isSuspended =
+        offlineHolders(status -> true).stream()
+            .flatMap(r -> view.service(r.node()).stream())
+            .allMatch(s -> s.isInMaintenance() || s.replacementPaused());
     String rebuild =
-        waits
-            ? "the rebuild starts when an OSD has been offline for troupe.osd.replace-after, or"
-                + " immediately after troupe osd remove or troupe decommission"
-            : missesRestart(status -> true)
-                ? RECHECK
-                : coding.blocked().isEmpty() && spare >= 0
-                    ? "the rebuild is running"
-                    : "not all of them can be rebuilt now";
+        waits && isSuspended
+            ? "the rebuild is suspended: see troupe maintenance"
+            : waits
+                ? "the rebuild starts when an OSD has been offline for troupe.osd.replace-after, or"
+                    + " immediately after troupe osd remove or troupe decommission"
+                : missesRestart(status -> true)
+                    ? RECHECK
+                    : coding.blocked().isEmpty() && spare >= 0
+                        ? "the rebuild is running"
+                        : "not all of them can be rebuilt now";
     return Optional.of(
         "%s of coded data has missing shards (degraded); %s; %s"
             .formatted(
