@@ -60,6 +60,13 @@ groups:
         annotations:
           summary: "{{ $labels.address }} has less than 5% free space; delete files or add a node."
 
+      - alert: TroupeRepairSpaceLow
+        expr: max by (job) (troupe_cluster_sets_without_repair_space) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "There is too little space to repair the loss of a disk; troupe status names the host to extend."
+
       - alert: TroupeClockOffset
         expr: max by (job, address) (abs(troupe_clock_ahead_seconds)) > 0
         for: 5m

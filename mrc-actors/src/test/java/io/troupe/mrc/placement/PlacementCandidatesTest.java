@@ -14,12 +14,16 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumePolicyNames;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.policy.PolicyRegistry;
+import io.troupe.mrc.NodeRegistrationFixtures;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import io.troupe.sharding.PlacementEvaluator;
 import java.util.Comparator;
@@ -218,5 +222,25 @@ final class PlacementCandidatesTest {
       List<Candidate> all = candidates(during).list(replicas);
       assertThat(all.getFirst().weight()).isPositive().isLessThan(all.getLast().weight() / 10_000);
     }
+  }
+
+  @Test
+  void aSetThatSharesAHostGetsNoFilesEvenIfTheOthersAreFull() {
+    NodeRegistration full =
+        NodeRegistrationFixtures.create(
+            node(3), List.of(Role.OSD), "other:3", Optional.empty(), 100, 0);
+    ClusterView view =
+        new ClusterView(
+            new ViewVersion(1, 1),
+            Stream.of(osd(1), osd(2), full)
+                .map(s -> new RegisteredNode(s, true, 0, 0, false, false, 0, false))
+                .toList(),
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.NEWEST,
+            List.of(set(1, 1, 2), set(2, 1, 3)));
+
+    assertThat(RendezvousPlacement.place(new StripingPolicy(4096, 1), candidates(view).list(2), 1))
+        .isEqualTo(Result.failed(Errno.ENOSPC, "fewer than 1 OSDs have free space"));
   }
 }

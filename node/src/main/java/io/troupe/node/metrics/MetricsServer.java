@@ -6,6 +6,7 @@ import io.prometheus.metrics.exporter.httpserver.HTTPServer;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.RegisteredNode;
@@ -18,6 +19,7 @@ import io.troupe.lsm.StoreStats;
 import io.troupe.node.config.ConfigurationException;
 import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
+import io.troupe.sharding.directory.RepairForecast;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
@@ -34,10 +36,14 @@ public final class MetricsServer implements AutoCloseable {
   private final LogWarningCounter warnings;
   private final HTTPServer server;
 
+  /** Shared by two gauges, so that a scrape asks the DIR only once. */
+  private volatile List<PartitionStatus> lastReports = List.of();
+
   /** The sources that are read at each scrape. */
   public record Sources(
       NodeId node,
       Supplier<ClusterView> cluster,
+      Supplier<ClusterPolicies> policies,
       Supplier<List<PartitionStatus>> partitions,
       Supplier<StoreStats> store,
       DoubleSupplier incompletePartitions,
@@ -53,6 +59,15 @@ public final class MetricsServer implements AutoCloseable {
     node(sources);
     cluster(sources.cluster());
     missingReplicas(sources);
+    gauge(
+        "troupe_cluster_sets_without_repair_space",
+        "The most replica sets that would stay degraded for lack of space if a host lost its largest disk.",
+        () ->
+            new RepairForecast(sources.cluster().get(), sources.policies().get(), lastReports)
+                .lossesOfLargestDisks().stream()
+                    .mapToInt(loss -> loss.withoutSpace().size())
+                    .max()
+                    .orElse(0));
     store(sources.store());
     scrub(sources.scrub());
     CodingMetrics.register(registry, sources.coding());
@@ -186,8 +201,9 @@ public final class MetricsServer implements AutoCloseable {
         .labelNames("kind")
         .callback(
             c -> {
+              lastReports = sources.partitions().get();
               MissingReplicaCounter missing =
-                  new MissingReplicaCounter(sources.cluster().get(), sources.partitions().get());
+                  new MissingReplicaCounter(sources.cluster().get(), lastReports);
               c.call((double) missing.data(), "data");
               c.call((double) missing.witnesses(), "witness");
               c.call((double) missing.metadata(), "metadata");

@@ -147,6 +147,7 @@ public final class NodeRuntime implements AutoCloseable {
                   new MetricsServer.Sources(
                       node(),
                       dirViewCache::view,
+                      dirViewCache::policies,
                       () -> partitions(SCRAPE_TIMEOUT),
                       store::stats,
                       () -> catchUpStatus().partitions(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.Role;
@@ -79,6 +80,7 @@ class MetricsServerTest {
     return new MetricsServer.Sources(
         NODE,
         MetricsServerTest::view,
+        () -> ClusterPolicies.NONE,
         List::of,
         store::stats,
         () -> 2,
@@ -178,6 +180,7 @@ class MetricsServerTest {
                       new MetricsServer.Sources(
                           NODE,
                           MetricsServerTest::view,
+                          () -> ClusterPolicies.NONE,
                           List::of,
                           () -> {
                             throw new AssertionError("nobody asks");

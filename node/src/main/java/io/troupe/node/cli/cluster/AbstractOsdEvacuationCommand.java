@@ -71,6 +71,7 @@ abstract class AbstractOsdEvacuationCommand implements Callable<Integer> {
               ClusterView latest = troupe.awaitWithRetry(troupe.client()::clusterView);
               OsdEvacuationStatus now =
                   new OsdEvacuationStatus(
+                      troupe.awaitWithRetry(troupe.admin()::policies),
                       latest,
                       troupe.awaitWithRetry(troupe.client()::partitions),
                       CodedSetsReport.fetch(troupe, latest),

@@ -1,5 +1,6 @@
 package io.troupe.node.cli.cluster;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
@@ -12,6 +13,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import io.troupe.sharding.directory.RepairForecast;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -36,17 +38,20 @@ public final class ClusterHealthWarnings {
     this.served = partitions.stream().map(PartitionStatus::partition).collect(Collectors.toSet());
   }
 
-  /** Returns the warnings about a cluster without erasure codes. */
+  /** Returns the warnings about a cluster without erasure codes and policies. */
   public static List<String> of(ClusterView view, List<PartitionStatus> partitions) {
-    return of(view, partitions, CodedSetsReport.EMPTY);
+    return of(view, ClusterPolicies.NONE, partitions, CodedSetsReport.EMPTY);
   }
 
   public static List<String> of(
-      ClusterView view, List<PartitionStatus> partitions, CodedSetsReport coding) {
+      ClusterView view,
+      ClusterPolicies policies,
+      List<PartitionStatus> partitions,
+      CodedSetsReport coding) {
     ClusterHealthWarnings c = new ClusterHealthWarnings(view, partitions, coding);
     view.services().forEach(c::node);
     view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).forEach(c::volume);
-    c.sets();
+    c.sets(new RepairForecast(view, policies, partitions));
     c.lines.addAll(new CodingWarnings(view, coding).lines());
     c.lostQuorums();
     return List.copyOf(c.lines);
@@ -79,7 +84,7 @@ public final class ClusterHealthWarnings {
         lines.add(
             "node %s accepts no new data: its disk is nearly full; delete files or add a node"
                 .formatted(r.address()));
-      } else if (r.freeBytes() < r.capacityBytes() / LOW_SPACE_DIVISOR) {
+      } else if (isLowOnSpace(r)) {
         lines.add(
             "node %s is low on disk space: %s of %s are free"
                 .formatted(
@@ -161,7 +166,7 @@ public final class ClusterHealthWarnings {
   }
 
   /** Adds the warnings about replica sets. */
-  private void sets() {
+  private void sets(RepairForecast forecast) {
     replicaSetHealth
         .offlineMembersOfUnavailableSets()
         .forEach(
@@ -170,12 +175,20 @@ public final class ClusterHealthWarnings {
                     "file data is unavailable: a replica set has lost its quorum; offline OSDs: "
                         + offline.stream().map(this::name).collect(Collectors.joining(", "))
                         + "; restart them, the data cannot be read without them"));
-    replicaSetHealth.degradedWarning().ifPresent(lines::add);
+    replicaSetHealth.degradedWarning(forecast).ifPresent(lines::add);
     replicaSetHealth.missingWitnessWarning().ifPresent(lines::add);
-    replicaSetHealth.sharedFailureDomainWarning().ifPresent(lines::add);
+    replicaSetHealth.sharedFailureDomainWarning(forecast).ifPresent(lines::add);
   }
 
   private String name(NodeId node) {
     return view.service(node).map(s -> s.record().address()).orElse(node.toString());
+  }
+
+  static boolean isLowOnSpace(NodeRegistration node) {
+    return node.freeBytes() < node.capacityBytes() / LOW_SPACE_DIVISOR;
+  }
+
+  static List<String> of(ClusterView v, List<PartitionStatus> p, CodedSetsReport c) {
+    return of(v, ClusterPolicies.NONE, p, c);
   }
 }

@@ -1,14 +1,15 @@
 package io.troupe.node.cli.cluster;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
-import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.Pluralizer;
+import io.troupe.sharding.directory.RepairForecast;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,11 @@ import java.util.stream.Collectors;
  * @param reports the reports of the sets' masters
  */
 record OsdEvacuationStatus(
-    ClusterView view, List<PartitionStatus> reports, CodedSetsReport coding, NodeId node) {
+    ClusterPolicies policies,
+    ClusterView view,
+    List<PartitionStatus> reports,
+    CodedSetsReport coding,
+    NodeId node) {
   private static final String OFFLINE =
       "it is offline: other OSDs replace it after troupe.osd.replace-after, or"
           + " immediately after troupe osd remove";
@@ -102,9 +107,13 @@ record OsdEvacuationStatus(
     if (offline.isPresent()) {
       return "waiting for offline OSD " + name(offline.get()) + " to return or be replaced";
     }
-    return left.stream().anyMatch(this::canMove)
-        ? "the next set starts in a few seconds"
-        : "no other OSD has enough free space: add an OSD";
+    List<RepairForecast.Obstacle> obstacles = obstacles(left);
+    if (obstacles.size() < left.size()) {
+      return "the next set starts in a few seconds";
+    }
+    return obstacles.stream().allMatch(o -> o.cause() == RepairForecast.Cause.NO_OSD)
+        ? "no other OSD has enough free space: add an OSD"
+        : SpaceReport.describe(obstacles);
   }
 
   /** Describes the OSD that is joining a set, and its progress. */
@@ -134,11 +143,14 @@ record OsdEvacuationStatus(
         .orElse("set %d has its new replica and is removing the old one".formatted(set.number()));
   }
 
-  private boolean canMove(ReplicaSet set) {
-    return view.online(Role.OSD).stream()
-        .anyMatch(
-            s ->
-                !s.drains() && s.record().hasRoom() && !set.replicas().contains(s.record().node()));
+  private List<RepairForecast.Obstacle> obstacles(List<ReplicaSet> sets) {
+    RepairForecast forecast = new RepairForecast(view, policies, reports);
+    return view.isOnline(node)
+        ? sets.stream()
+            .filter(s -> s.storesBlocks(node))
+            .flatMap(s -> forecast.obstacleToMove(s, node).stream())
+            .toList()
+        : forecast.afterLossOf(node::equals);
   }
 
   private String name(NodeId other) {

@@ -5,10 +5,12 @@ import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.Pluralizer;
+import io.troupe.sharding.directory.RepairForecast;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -144,14 +146,17 @@ final class ReplicaSetHealth {
    * Describes how many sets are degraded, the impact of one more failure, and the progress of
    * backfill.
    */
-  Optional<String> degradedWarning() {
+  Optional<String> degradedWarning(RepairForecast forecast) {
     if (degraded.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
         "file data has missing replicas in %d of %d replica sets (degraded); %s; %s"
             .formatted(
-                degraded.size(), view.sets().size(), nextFailureImpact(), backfillSummary()));
+                degraded.size(),
+                view.sets().size(),
+                nextFailureImpact(),
+                backfillSummary(forecast)));
   }
 
   Map<String, Object> json() {
@@ -187,7 +192,7 @@ final class ReplicaSetHealth {
         && status.members().stream().allMatch(m -> m.isWitness() || m.percent() == 0);
   }
 
-  private String backfillSummary() {
+  private String backfillSummary(RepairForecast forecast) {
     if (degraded.stream().allMatch(this::isUnchecked)) {
       return "their masters have not checked the replicas yet, which is normal for a few seconds"
           + " after a start or failover";
@@ -210,15 +215,35 @@ final class ReplicaSetHealth {
                   .map(d -> ", about " + StatusCommand.formatDuration(d) + " left")
                   .orElse(""));
     }
-    return degraded.stream().anyMatch(this::hasBackfillTarget)
-        ? "backfill starts when an OSD has been offline for troupe.osd.replace-after, or"
-            + " immediately after troupe osd remove or troupe decommission"
-        : "no other OSD is available for backfill: start one";
+    return waitingReason(forecast);
   }
 
-  private boolean hasBackfillTarget(ReplicaSet set) {
-    return view.online(Role.OSD).stream()
-        .anyMatch(s -> !s.drains() && !set.storesBlocks(s.record().node()));
+  private String waitingReason(RepairForecast forecast) {
+    List<RegisteredNode> absent =
+        degraded.stream()
+            .flatMap(s -> s.replicas().stream())
+            .flatMap(n -> view.service(n).stream())
+            .filter(s -> !s.online())
+            .toList();
+    if (!absent.isEmpty() && absent.stream().allMatch(s -> s.isInMaintenance() && !s.gone())) {
+      return "no backfill starts during maintenance";
+    }
+    if (absent.stream().anyMatch(RegisteredNode::replacementPaused)) {
+      return "backfill waits for troupe osd remove, because too many OSDs are offline";
+    }
+    List<RepairForecast.Obstacle> obstacles =
+        forecast.afterLossOf(
+            n ->
+                view.service(n)
+                    .filter(s -> s.online() && s.record().storageFault().isEmpty())
+                    .isEmpty());
+    if (!obstacles.isEmpty()) {
+      return SpaceReport.describe(obstacles);
+    }
+    return absent.stream().anyMatch(RegisteredNode::gone)
+        ? "backfill is queued"
+        : "backfill starts when an OSD has been offline for troupe.osd.replace-after, or"
+            + " immediately after troupe osd remove or troupe decommission";
   }
 
   /**
@@ -266,13 +291,23 @@ final class ReplicaSetHealth {
   }
 
   /** Warns about replicas that share a host or zone. */
-  Optional<String> sharedFailureDomainWarning() {
+  Optional<String> sharedFailureDomainWarning(RepairForecast forecast) {
     long hosts =
         view.sets().stream().filter(s -> shares(view, s.keepers(), NodeRegistration::host)).count();
     if (hosts > 0) {
+      String remedy =
+          view.sets().stream()
+              .map(forecast::separatingHosts)
+              .filter(targets -> !targets.isEmpty())
+              .findFirst()
+              .map(
+                  targets ->
+                      "they move apart as space allows; if this lasts, add a disk to host "
+                          + targets.getFirst())
+              .orElse("start OSDs on other hosts");
       return Optional.of(
-          "replicas share a host in %d of %d replica sets: start OSDs on other hosts"
-              .formatted(hosts, view.sets().size()));
+          "replicas share a host in %d of %d replica sets: %s"
+              .formatted(hosts, view.sets().size(), remedy));
     }
     long zones =
         view.sets().stream().filter(s -> shares(view, s.keepers(), NodeRegistration::zone)).count();

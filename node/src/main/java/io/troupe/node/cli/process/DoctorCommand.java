@@ -191,7 +191,10 @@ public final class DoctorCommand implements Callable<Integer> {
           "versions of the nodes: " + String.join(", ", versions),
           "upgrade all nodes to the same version");
       ClusterHealthWarnings.of(
-              view, troupe.await(troupe.admin().partitions()), CodedSetsReport.fetch(troupe, view))
+              view,
+              troupe.await(troupe.admin().policies()),
+              troupe.await(troupe.admin().partitions()),
+              CodedSetsReport.fetch(troupe, view))
           .forEach(c -> prerequisiteChecks.recommend(false, "cluster", c));
     }
   }

@@ -3,6 +3,7 @@ package io.troupe.node.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodeRegistration;
@@ -26,6 +27,7 @@ import io.troupe.node.NodeRegistrationFixtures;
 import io.troupe.node.RegisteredNodeFixtures;
 import io.troupe.node.ReplicaSetFixtures;
 import io.troupe.node.cli.output.JsonOutput;
+import io.troupe.sharding.directory.RepairForecast;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -299,10 +301,14 @@ class ClusterHealthWarningsTest {
     ReplicaSetHealth all = ReplicaSetHealth.of(view, List.of(counted(1, 700), counted(2, 42)));
     ReplicaSetHealth some = ReplicaSetHealth.of(view, List.of(counted(1, 700)));
 
-    assertThat(all.degradedWarning().orElseThrow())
+    assertThat(
+            all.degradedWarning(new RepairForecast(view, ClusterPolicies.NONE, List.of()))
+                .orElseThrow())
         .contains("2 of them unavailable, with up to 742 files;");
     assertThat(all.json()).containsEntry("degraded", true).containsEntry("endangeredFiles", 742L);
-    assertThat(some.degradedWarning().orElseThrow())
+    assertThat(
+            some.degradedWarning(new RepairForecast(view, ClusterPolicies.NONE, List.of()))
+                .orElseThrow())
         .contains("up to 700 files plus the files of 1 set not yet counted;");
     assertThat(some.json()).doesNotContainKey("endangeredFiles");
   }
@@ -444,6 +450,9 @@ class ClusterHealthWarningsTest {
     RegisteredNode witness = osd(3, "c", "z");
 
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x"), witness), set))
+        .containsExactly(
+            "replicas share a host in 1 of 1 replica sets: they move apart as space allows; if this lasts, add a disk to host c");
+    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x"), osd(3, "a", "x")), set))
         .containsExactly("replicas share a host in 1 of 1 replica sets: start OSDs on other hosts");
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "x"), witness), set))
         .singleElement()

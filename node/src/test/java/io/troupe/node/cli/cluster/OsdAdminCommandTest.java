@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodeRegistration;
@@ -262,7 +263,11 @@ final class OsdAdminCommandTest {
 
   private static String evacuationText(List<RegisteredNode> osds, ReplicaSet... sets) {
     return new OsdEvacuationStatus(
-            view(osds, sets), masterReports(100), CodedSetsReport.EMPTY, node(1))
+            ClusterPolicies.NONE,
+            view(osds, sets),
+            masterReports(100),
+            CodedSetsReport.EMPTY,
+            node(1))
         .text();
   }
 
@@ -400,7 +405,11 @@ final class OsdAdminCommandTest {
   private static Optional<String> remainingManualStep(RegisteredNode osd) {
     return OsdDrainCommand.remainingManualStep(
         new OsdEvacuationStatus(
-            view(List.of(osd)), List.of(), CodedSetsReport.EMPTY, osd.record().node()));
+            ClusterPolicies.NONE,
+            view(List.of(osd)),
+            List.of(),
+            CodedSetsReport.EMPTY,
+            osd.record().node()));
   }
 
   /** Returns the report of a 2+1 set that has shards on OSD 1. */
@@ -428,13 +437,19 @@ final class OsdAdminCommandTest {
     ClusterView view = view(with(draining, 2, 3));
 
     for (CodedSetsReport coding : List.of(shards(1), SILENT)) {
-      assertThat(new OsdEvacuationStatus(view, List.of(), coding, node(1)).isDone()).isFalse();
+      assertThat(
+              new OsdEvacuationStatus(ClusterPolicies.NONE, view, List.of(), coding, node(1))
+                  .isDone())
+          .isFalse();
       assertThat(OsdTableRow.of(view, List.of(), coding, draining).json())
           .containsEntry("status", "drains");
       assertThat(OsdRemoveCommand.refusalReason(view, List.of(), coding, node(1)).orElseThrow())
           .contains("troupe osd drain");
     }
-    assertThat(new OsdEvacuationStatus(view, List.of(), shards(1, "add an OSD"), node(1)).text())
+    assertThat(
+            new OsdEvacuationStatus(
+                    ClusterPolicies.NONE, view, List.of(), shards(1, "add an OSD"), node(1))
+                .text())
         .isEqualTo("1.0 KiB of shards left, blocked: add an OSD");
   }
 
@@ -455,11 +470,17 @@ final class OsdAdminCommandTest {
     ClusterView view = view(with(draining, 2, 3));
     OsdDrainCommand drain = new OsdDrainCommand();
     OsdEvacuationStatus moved =
-        new OsdEvacuationStatus(view, List.of(), CodedSetsReport.EMPTY, node(1));
+        new OsdEvacuationStatus(
+            ClusterPolicies.NONE, view, List.of(), CodedSetsReport.EMPTY, node(1));
 
-    assertThat(drain.isDone(new OsdEvacuationStatus(view, List.of(), shards(1), node(1))))
+    assertThat(
+            drain.isDone(
+                new OsdEvacuationStatus(ClusterPolicies.NONE, view, List.of(), shards(1), node(1))))
         .isFalse();
-    assertThat(drain.isDone(new OsdEvacuationStatus(view, List.of(), SILENT, node(1)))).isFalse();
+    assertThat(
+            drain.isDone(
+                new OsdEvacuationStatus(ClusterPolicies.NONE, view, List.of(), SILENT, node(1))))
+        .isFalse();
     assertThat(drain.isDone(moved)).isTrue();
     assertThat(drain.finalMessage(moved)).contains("is empty");
     assertThat(OsdTableRow.of(view, List.of(), CodedSetsReport.EMPTY, draining).json())
@@ -474,14 +495,18 @@ final class OsdAdminCommandTest {
     OsdDrainCommand drain = new OsdDrainCommand();
 
     assertThat(
-            drain.progressText(new OsdEvacuationStatus(onlyShards, List.of(), shards(0), node(1))))
+            drain.progressText(
+                new OsdEvacuationStatus(
+                    ClusterPolicies.NONE, onlyShards, List.of(), shards(0), node(1))))
         .contains("it is offline", "troupe osd remove")
         .doesNotContain("files");
     assertThat(OsdRemoveCommand.refusalReason(onlyShards, List.of(), shards(0), node(1))).isEmpty();
     assertThat(OsdRemoveCommand.refusalReason(onlyShards, List.of(), shards(-1), node(1)))
         .isPresent();
     assertThat(
-            drain.progressText(new OsdEvacuationStatus(emptyFiles, List.of(), shards(0), node(1))))
+            drain.progressText(
+                new OsdEvacuationStatus(
+                    ClusterPolicies.NONE, emptyFiles, List.of(), shards(0), node(1))))
         .contains("restart it", "troupe decommission");
     assertThat(
             OsdRemoveCommand.refusalReason(emptyFiles, List.of(), shards(0), node(1)).orElseThrow())
@@ -522,7 +547,7 @@ final class OsdAdminCommandTest {
         .singleElement()
         .asString()
         .contains("2.0 KiB", "stopping or losing another OSD", "replace-after");
-    assertThat(ClusterHealthWarnings.of(view, List.of(), shards(-1)))
+    assertThat(ClusterHealthWarnings.of(view, ClusterPolicies.NONE, List.of(), shards(-1)))
         .anyMatch(line -> line.contains("unreadable") && line.endsWith("restart h1:2551"));
     assertThat(new CodingWarnings(view, SILENT).lines())
         .singleElement()
