@@ -109,6 +109,7 @@ public final class ErasureCoder {
   private boolean isScrubbing;
   private long nowMillis;
   private long sliceStartedAtMillis;
+  private boolean beginsSlice;
   private long codedAtMillis = Long.MIN_VALUE / 2;
   private boolean isShortOfSpace;
   private volatile Optional<StripeHealth> stripeHealth = Optional.empty();
@@ -201,13 +202,18 @@ public final class ErasureCoder {
     int requestedBelow = schedule.requestedBelow();
     idle = Optional.empty();
     boolean canCode = planner.hasOsdsFor(settings.code());
+    if (beginsSlice) {
+      beginsSlice = false;
+      sliceStartedAtMillis = now;
+    }
     if (backlog.isScanning() && Math.abs(now - sliceStartedAtMillis) >= SCAN_SLICE_MILLIS) {
       boolean isRepairing = beginRepair(planner);
       publishStatus(planner, canCode);
       if (isRepairing) {
         return Step.CONTINUE;
       }
-      sliceStartedAtMillis = now;
+      // The status of many stripes may itself take as long as a slice.
+      beginsSlice = true;
     } else if (!backlog.isScanning()) {
       sliceStartedAtMillis = now;
       isShortOfSpace = measureShortage();

@@ -127,14 +127,10 @@ final class RepairPlanner {
     List<ShardHost> before = replaced.map(this::holders).orElse(List.of());
     List<ShardHost> chosen = new ArrayList<>();
     Map<Integer, NodeId> targets = new TreeMap<>();
+    Predicate<ShardHost> isSafe = host -> isSafe(code, with(chosen, host), before);
     for (int shard = 0; shard < code.shards(); shard++) {
       Optional<ShardHost> next =
-          choose(
-              chosen,
-              shardBytes,
-              before,
-              host -> isSafe(code, with(chosen, host), before),
-              seed * code.shards() + shard);
+          choose(chosen, shardBytes, before, isSafe, isSafe, seed * code.shards() + shard);
       if (next.isEmpty()) {
         return Optional.empty();
       }
@@ -189,13 +185,15 @@ final class RepairPlanner {
     for (int shard : leaving) {
       Stripe.Shard old = stripe.shards().get(shard);
       List<ShardHost> others = without(holders, shard);
+      Predicate<ShardHost> isSafe = host -> isSafe(stripe.code(), with(others, host), holders);
       // A shard in any place is better than none, but the move of a good one can wait.
       boolean isLost = !isOnline(old.osd()) || reader.faults().isBad(old);
       choose(
               others,
               stripe.shardBytes(),
               reader.faults().isMissing(old) ? List.of() : List.of(host(old)),
-              host -> isLost || isSafe(stripe.code(), with(others, host), holders),
+              isSafe,
+              isSafe.or(host -> isLost),
               old.file())
           .ifPresent(
               target -> {
@@ -208,7 +206,7 @@ final class RepairPlanner {
 
   /**
    * Plans the move of one shard of a healthy stripe out of a host or zone that has another, if a
-   * better OSD exists.
+   * better OSD exists. Only a misplaced stripe may fill that OSD.
    */
   Optional<Repair> spread(Stripe stripe) {
     List<ShardHost> holders = holders(stripe);
@@ -218,6 +216,10 @@ final class RepairPlanner {
     for (int shard = 0; shard < holders.size(); shard++) {
       List<ShardHost> others = without(holders, shard);
       int overlap = ShardPlacement.overlap(holders.get(shard), others);
+      Predicate<ShardHost> isBetter =
+          host ->
+              ShardPlacement.overlap(host, others) < overlap
+                  && isSafe(stripe.code(), with(others, host), holders);
       Optional<ShardHost> better =
           overlap == 0
               ? Optional.empty()
@@ -225,9 +227,10 @@ final class RepairPlanner {
                   others,
                   stripe.shardBytes(),
                   List.of(),
-                  host ->
-                      ShardPlacement.overlap(host, others) < overlap
-                          && isSafe(stripe.code(), with(others, host), holders),
+                  isBetter,
+                  isBetter.and(
+                      host ->
+                          !ShardSpace.wouldFill(host, stripe.shardBytes()) || isMisplaced(stripe)),
                   stripe.shards().get(shard).file());
       if (better.isPresent()) {
         return Optional.of(new Repair(stripe, Map.of(shard, better.get().osd())));
@@ -250,11 +253,14 @@ final class RepairPlanner {
    * Returns the best acceptable OSD with room. Only the best ones are asked for their space.
    *
    * @param replaced the OSDs on which the job deletes a shard
+   * @param isGood the acceptable OSDs that are preferred to filling a better one, because a full
+   *     OSD blocks the writes to all its replica sets
    */
   private Optional<ShardHost> choose(
       List<ShardHost> holders,
       long shardBytes,
       List<ShardHost> replaced,
+      Predicate<ShardHost> isGood,
       Predicate<ShardHost> isAcceptable,
       long seed) {
     boolean isDistinct = reader.rules().contains(CodingSafetyRule.DISTINCT_OSDS);
@@ -264,10 +270,15 @@ final class RepairPlanner {
         Comparator.comparing((ShardHost host) -> hasJustFailed.test(host.osd()))
             .thenComparing(ShardPlacement.bestFirst(holders, seed));
     Predicate<ShardHost> hasRoom = host -> space.hasRoom(host, shardBytes, replaced.contains(host));
+    Predicate<ShardHost> isSpared =
+        host ->
+            hasJustFailed.test(host.osd())
+                || (!replaced.contains(host) && ShardSpace.wouldFill(host, shardBytes));
     // The best one usually serves, which saves the sort.
     return candidates.stream()
+        .filter(isSpared.negate())
         .min(order)
-        .filter(isAcceptable.and(hasRoom))
+        .filter(isGood.and(hasRoom))
         .or(
             () ->
                 candidates.stream().filter(isAcceptable).sorted(order).filter(hasRoom).findFirst());

@@ -35,6 +35,11 @@ final class ShardSpace {
                 >= purpose.keptBytes(reserve));
   }
 
+  /** Whether a shard would leave an OSD's clients less space than its recovery reserve. */
+  static boolean wouldFill(ShardHost host, long shardBytes) {
+    return host.freeBytes() - shardBytes < host.recoveryReserveBytes();
+  }
+
   private long ask(NodeId osd) {
     try {
       return Replies.await(client.freeBytes(osd));

@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.RegisteredNode;
@@ -22,6 +23,7 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
+import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -145,9 +147,20 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
         .filter(m -> m.isVoter() && m.isStaying()) // excludes members in backfill
         .flatMap(m -> view.service(m.node()).stream())
         .filter(RegisteredNode::online)
-        .mapToLong(s -> s.record().freeBytes())
+        .mapToLong(
+            s -> offeredBytes(view.protocol(), s.record().freeBytes(), s.record().capacityBytes()))
         .min()
         .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * An OSD of release 0.3 has no recovery reserve for the writes that the master accepts while its
+   * report is outdated, so the master keeps that margin.
+   */
+  static long offeredBytes(int protocol, long freeBytes, long capacityBytes) {
+    return ClusterFeature.SHARD_REPORTS.isEnabled(protocol)
+        ? freeBytes
+        : freeBytes - OsdDiskReserveGuard.recoveryReserveBytes(capacityBytes) / 2;
   }
 
   @Override

@@ -72,6 +72,10 @@ record StreamShardClient(
   private ShardHost host(
       RegisteredNode status, PlacementWeights weights, SiteList sites, String siteName) {
     NodeRegistration osd = status.record();
+    long reserve = OsdDiskReserveGuard.recoveryReserveBytes(osd.capacityBytes());
+    // An OSD of release 0.3 has no such reserve, so shards must leave it some of its reported
+    // space.
+    boolean hasReserve = ClusterFeature.SHARD_REPORTS.isEnabled(dirViewCache.view());
     return new ShardHost(
         osd.node(),
         state(status, weights),
@@ -79,14 +83,12 @@ record StreamShardClient(
         osd.zone(),
         // This makes it the last choice among equally safe OSDs; ShardSpace asks for its real
         // space.
-        status.isInMaintenance() ? 0 : osd.freeBytes(),
+        status.isInMaintenance() ? 0 : osd.freeBytes() - (hasReserve ? 0 : reserve),
         weights.allows(osd.node()),
         osd.stream().hashCode(),
         site(sites, siteName),
         siteName,
-        ClusterFeature.SHARD_REPORTS.isEnabled(dirViewCache.view())
-            ? OsdDiskReserveGuard.recoveryReserveBytes(osd.capacityBytes())
-            : 0);
+        hasReserve ? reserve : 0);
   }
 
   private static ShardHost.State state(RegisteredNode status, PlacementWeights weights) {

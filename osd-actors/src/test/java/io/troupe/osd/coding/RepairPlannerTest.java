@@ -176,6 +176,33 @@ class RepairPlannerTest {
   }
 
   @Test
+  void fillsAnOsdOnlyIfAStripeIsUnsafeWithoutIt() {
+    useDomains("host");
+    osd(2).host = osd(4).host;
+    osd(5).recoveryReserveBytes = Stripe.ROW;
+    osd(5).disk().setFreeBytes(Stripe.ROW);
+    ErasureCode wide = new ErasureCode(2, 2);
+    Stripe safe =
+        new Stripe(
+            1,
+            wide,
+            1,
+            2,
+            IntStream.of(0, 1, 2, 4).mapToObj(i -> new Stripe.Shard(osd(i).id, i + 1)).toList(),
+            0,
+            false);
+
+    assertThat(placements(wide)).noneMatch(osds -> osds.contains(osd(5)));
+    assertThat(planner().spread(safe)).isEmpty();
+    assertThat(placements(CODE)).allMatch(osds -> osds.contains(osd(5)));
+    assertThat(planner().spread(stripeOn(0, 1, 4)).orElseThrow().targets())
+        .containsValue(osd(5).id);
+
+    osd(0).state = ShardHost.State.GONE;
+    assertThat(planner().repair(safe).orElseThrow().targets()).containsValue(osd(3).id);
+  }
+
+  @Test
   void onlyALostShardMovesToAnUnsafeHost() {
     useDomains("host");
     osd(3).host = osd(5).host;

@@ -360,6 +360,27 @@ class CodedStoreTest {
     assertThat(coder.runAfter(Duration.ZERO).waitingBytes()).isEqualTo(BLOCK);
   }
 
+  @Test
+  void aSlowStatusDoesNotUseUpTheNextSliceOfAScan() throws Exception {
+    addFile(randomBytes(CHUNK));
+    FileDataHandle file = files.getFirst();
+    for (int object = 1; object < 2100; object++) {
+      file.write(object, 0, MemorySegment.ofArray(randomBytes(BLOCK)));
+    }
+    FileDataHandleSteps.done(file, file.sync(Durability.SYNC));
+    store.kill();
+    while (coder.running().stripeHealth().isEmpty()) {
+      coder.advanceTime(Duration.ofSeconds(1));
+      assertThat(coder.step()).isTrue();
+    }
+    var published = coder.running().stripeHealth().orElseThrow();
+
+    coder.advanceTime(Duration.ofSeconds(2));
+    assertThat(coder.step()).isTrue();
+
+    assertThat(coder.running().stripeHealth()).containsSame(published);
+  }
+
   private void addFiles(int count, int bytes) throws ObjectStoreException {
     for (int i = 0; i < count; i++) {
       addFile(randomBytes(bytes));
