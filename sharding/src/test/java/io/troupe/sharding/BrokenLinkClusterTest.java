@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Nodes in this JVM between which Pekko's remoting drops all messages. */
+/** Nodes in this JVM that join while a link is broken or other nodes have failed. */
 @Execution(ExecutionMode.CONCURRENT)
 final class BrokenLinkClusterTest {
   private static final Duration LIMIT = Duration.ofMinutes(1);
@@ -87,6 +87,29 @@ final class BrokenLinkClusterTest {
             Stream.of(master, cutOff, restarted)
                 .map(n -> n.id)
                 .allMatch(cutOff.refreshed()::isOnline));
+  }
+
+  /** The survivor can evict the other failed node only with the vote of the one that returns. */
+  @Test
+  void oneOfTwoFailedDirMembersReturns() throws Exception {
+    ClusterNodeFixture first = node(1, Role.DIR, 0);
+    ClusterNodeFixture second = node(2, Role.DIR, 0, first.address());
+    ClusterNodeFixture survivor = node(3, Role.DIR, 0, first.address());
+    nodes.forEach(
+        n ->
+            TestConditionPoller.holds(
+                "it is registered",
+                LIMIT,
+                () -> n.dirJoined.toCompletableFuture().isDone() && n.registry().isOnline(n.id)));
+    int port = second.port();
+    ClusterNodeFixture.closeAll(List.of(first, second));
+    TestConditionPoller.holds(
+        "both are missed", LIMIT, () -> !survivor.reaches(1) && !survivor.reaches(2));
+
+    ClusterNodeFixture restarted = node(2, Role.DIR, port, survivor.address());
+
+    TestConditionPoller.holds(
+        "the DIR serves", LIMIT, () -> restarted.registry().isOnline(survivor.id));
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.troupe.actors.security.TlsContext;
 import io.troupe.lsm.pekko.LsmPluginConfig;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.directory.DirServiceRole;
+import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterIdentityStore;
 import io.troupe.sharding.joining.ClusterJoinSettings;
@@ -138,7 +139,14 @@ final class ClusterNodeFixture implements AutoCloseable {
             config),
         TlsContext.NONE,
         LIMIT,
-        _ -> {});
+        system -> {
+          if (roles.contains(Role.DIR)) {
+            ClusterViewCache.get(system)
+                .assumeDirMembers(
+                    LocalClusterCatalogReader.recordedMembers(
+                        system, new NodeId(new UUID(0, number))));
+          }
+        });
   }
 
   /** Drops all messages to and from the other node. Needs Artery's test mode. */
