@@ -34,6 +34,7 @@ public final class NodeRegistrationFixtures {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 }

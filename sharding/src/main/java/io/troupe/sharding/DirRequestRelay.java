@@ -72,7 +72,7 @@ public final class DirRequestRelay {
     for (Member m : cluster.state().getMembers()) {
       if (m.hasRole(Role.DIR.label())
           && !m.address().equals(cluster.selfAddress())
-          && PekkoMemberInspector.supports(m, ClusterFeature.SAFE_WRITE_BACK)
+          && PekkoMemberInspector.supports(m, ClusterFeature.LINK_PROBES)
           && PekkoMemberInspector.isReachable(cluster, m)) {
         PekkoMemberInspector.nodeOf(m)
             .ifPresent(node -> routes.send(node, new Request(command, true)));

@@ -35,7 +35,8 @@ public final class NodeRegistrationFixtures {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   public static NodeRegistration create(
@@ -62,7 +63,8 @@ public final class NodeRegistrationFixtures {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   public static NodeRegistration create(
@@ -91,6 +93,7 @@ public final class NodeRegistrationFixtures {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 }

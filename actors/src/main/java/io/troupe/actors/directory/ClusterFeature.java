@@ -36,6 +36,9 @@ public enum ClusterFeature {
   /** The requests for the placement of stripes and for an OSD's space for shards. */
   SHARD_REPORTS(ProtocolVersions.RELEASE_0_4),
 
+  /** Indirect probes between nodes, and requests that are relayed to the DIR. */
+  LINK_PROBES(ProtocolVersions.RELEASE_0_4),
+
   /** The replay of buffered changes, EIO for lost blocks, and the other records of format 6. */
   SAFE_WRITE_BACK(ProtocolVersions.RELEASE_0_4);
 

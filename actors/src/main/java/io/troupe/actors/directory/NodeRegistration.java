@@ -24,6 +24,7 @@ import java.util.Optional;
  * @param loadMibPerSecond an OSD's recent disk throughput, reads plus writes; 0 if not reported
  * @param officePort the port of the certificate authority, which renews keys; 0 if none
  * @param storageFault why a running OSD cannot keep its replicas, which then move to other OSDs
+ * @param unreachablePeers running nodes to which this node's link is broken
  */
 public record NodeRegistration(
     NodeId node,
@@ -41,7 +42,8 @@ public record NodeRegistration(
     @AddedInLaterRelease Optional<String> stays,
     @AddedInLaterRelease int loadMibPerSecond,
     @AddedInLaterRelease int officePort,
-    @AddedInLaterRelease Optional<String> storageFault) {
+    @AddedInLaterRelease Optional<String> storageFault,
+    @AddedInLaterRelease List<NodeId> unreachablePeers) {
   /** An OSD with less than a tenth of its space free joins a set only if no other OSD can. */
   private static final int MIN_FREE_DIVISOR = 10;
 
@@ -54,6 +56,7 @@ public record NodeRegistration(
 
   public NodeRegistration {
     roles = List.copyOf(roles);
+    unreachablePeers = List.copyOf(unreachablePeers);
   }
 
   /** Returns the host name or IP address. */
@@ -89,7 +92,8 @@ public record NodeRegistration(
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   public boolean isGivenUp() {

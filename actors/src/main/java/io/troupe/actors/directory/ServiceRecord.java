@@ -314,6 +314,7 @@ public record ServiceRecord(
         stays,
         loadMibPerSecond,
         officePort,
-        storageFault);
+        storageFault,
+        List.of());
   }
 }

@@ -208,6 +208,7 @@ final class SimulatedCluster {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 }

@@ -114,7 +114,8 @@ final class FileMigrationDriverTest {
             Optional.empty(),
             0,
             0,
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     return new RegisteredNode(record, true, 0, 0, drains, false, 0, false);
   }
 

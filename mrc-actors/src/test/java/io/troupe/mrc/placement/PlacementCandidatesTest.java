@@ -57,7 +57,8 @@ final class PlacementCandidatesTest {
         Optional.empty(),
         10 * n,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   private static ReplicaSet set(int number, int one, int other) {

@@ -27,6 +27,7 @@ import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.HostedEntitySpec;
 import io.troupe.sharding.NodeAddresses;
+import io.troupe.sharding.PeerLinks;
 import io.troupe.sharding.compat.LegacyRequestServer;
 import io.troupe.sharding.compat.PortDiscoveryReply;
 import io.troupe.sharding.directory.DirServiceRole;
@@ -407,7 +408,8 @@ final class NodeStarter {
           osd.flatMap(OsdRole::drainBlockedReason),
           osd.isPresent() ? load.mibPerSecond() : 0,
           caPort,
-          osd.flatMap(OsdRole::storageFault));
+          osd.flatMap(OsdRole::storageFault),
+          PeerLinks.get(system).broken());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot determine the free space of " + data.root(), e);
     }

@@ -46,7 +46,8 @@ final class StartupWaiterTest {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   @Test

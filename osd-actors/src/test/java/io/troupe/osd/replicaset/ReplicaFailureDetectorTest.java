@@ -42,7 +42,8 @@ final class ReplicaFailureDetectorTest {
             Optional.empty(),
             0,
             0,
-            Optional.empty());
+            Optional.empty(),
+            List.of());
     return new ClusterView(
         ViewVersion.NONE,
         List.of(new RegisteredNode(osd, online, silentMillis, 0, false, false, 0, false)),

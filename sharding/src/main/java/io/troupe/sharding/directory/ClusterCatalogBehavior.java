@@ -31,10 +31,12 @@ import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.joining.FencedNodes;
+import io.troupe.sharding.reachability.BrokenLinks;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -582,12 +584,17 @@ final class ClusterCatalogBehavior
     Instant now = time.instant();
     masterBalancer.reported(report.partitions(), now);
     masterBalancer.declined(report.master(), report.declined(), now);
-    Set<NodeId> online = core.liveness.masterCandidates(state, now);
+    boolean isInMaintenance = state.nodesInMaintenance().contains(report.master());
+    BrokenLinks links =
+        new BrokenLinks(state.services().stream().map(s -> core.liveness.status(s, now)).toList());
+    Set<NodeId> online = new HashSet<>(core.liveness.masterCandidates(state, now));
+    // A master with a broken link is still better than one that is about to stop.
+    online.removeIf(node -> !isInMaintenance && links.isSuspect(node));
     Set<PartitionId> inReport =
         report.partitions().stream().map(PartitionStatus::partition).collect(Collectors.toSet());
     PendingLeadershipTransfers answer =
         new PendingLeadershipTransfers(
-            state.nodesInMaintenance().contains(report.master())
+            isInMaintenance || links.isSuspect(report.master())
                 ? masterBalancer.evacuationsFor(
                     state.policies(),
                     report.partitions(),

@@ -158,6 +158,7 @@ final class ClusterViewDeltaTracker {
         && published.replacementPaused() == now.replacementPaused()
         && ServiceRegistrar.sameService(before, after)
         && before.filesOnlyHere().equals(after.filesOnlyHere())
+        && before.unreachablePeers().equals(after.unreachablePeers())
         && before.stays().equals(after.stays())
         && Math.abs(before.loadMibPerSecond() - after.loadMibPerSecond())
             <= before.loadMibPerSecond() / LOAD_CHANGE_DIVISOR

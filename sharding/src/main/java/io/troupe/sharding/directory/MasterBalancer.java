@@ -289,8 +289,8 @@ final class MasterBalancer {
   }
 
   /**
-   * Like {@link #handoversFor}, for a master in maintenance. It hands over everything, to another
-   * site if necessary.
+   * Like {@link #handoversFor}, for a master in maintenance or with broken links. It hands over
+   * everything, to another site if necessary.
    */
   List<LeadershipTransferRequest> evacuationsFor(
       ClusterPolicies policies,

@@ -99,7 +99,7 @@ public final class LinkMonitorActor {
       addresses.add(m.address());
       if (!m.address().equals(cluster.selfAddress())
           && !m.status().equals(MemberStatus.down())
-          && PekkoMemberInspector.supports(m, ClusterFeature.SAFE_WRITE_BACK)) {
+          && PekkoMemberInspector.supports(m, ClusterFeature.LINK_PROBES)) {
         members.put(m.uniqueAddress().longUid(), m);
       }
     }

@@ -440,7 +440,8 @@ final class DirServiceStateMachineTest {
         Optional.empty(),
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   @Test

@@ -112,7 +112,8 @@ final class ReplicaSetGrowthTest {
             Optional.empty(),
             0,
             0,
-            Optional.of("its data disk fails"));
+            Optional.of("its data disk fails"),
+            List.of());
 
     state = core.services.heartbeat(state, failing, now).orThrow().orElseThrow();
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 final class ServiceRecordComparisonTest {
   private static final Set<String> LOAD =
-      Set.of("freeBytes", "filesOnlyHere", "stays", "loadMibPerSecond");
+      Set.of("freeBytes", "filesOnlyHere", "stays", "unreachablePeers", "loadMibPerSecond");
 
   private static final NodeRegistration ONE =
       new NodeRegistration(
@@ -42,7 +42,8 @@ final class ServiceRecordComparisonTest {
           Optional.empty(),
           0,
           0,
-          Optional.empty());
+          Optional.empty(),
+          List.of());
 
   /** Differs in every component. */
   private static final NodeRegistration OTHER =
@@ -62,7 +63,8 @@ final class ServiceRecordComparisonTest {
           Optional.of("its disk fails"),
           2,
           2,
-          Optional.of("its index is damaged"));
+          Optional.of("its index is damaged"),
+          List.of(ONE.node()));
 
   @Test
   void comparesAllComponentsExceptLoad() throws Exception {

@@ -66,7 +66,8 @@ final class WitnessPlacementTest {
                 Optional.empty(),
                 0,
                 0,
-                n == faulty ? Optional.of("its index is damaged") : Optional.empty());
+                n == faulty ? Optional.of("its index is damaged") : Optional.empty(),
+                List.of());
         core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
       List<ReplicaSet> before = state.sets();

@@ -50,6 +50,7 @@ public final class ClusterHealthWarnings {
       CodedSetsReport coding) {
     ClusterHealthWarnings c = new ClusterHealthWarnings(view, partitions, coding);
     view.services().forEach(c::node);
+    c.lines.addAll(BrokenLinkWarnings.of(view));
     view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).forEach(c::volume);
     c.sets(new RepairForecast(view, policies, partitions));
     c.lines.addAll(new CodingWarnings(view, coding).lines());

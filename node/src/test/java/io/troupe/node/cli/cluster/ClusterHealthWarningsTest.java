@@ -28,11 +28,13 @@ import io.troupe.node.RegisteredNodeFixtures;
 import io.troupe.node.ReplicaSetFixtures;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.sharding.directory.RepairForecast;
+import io.troupe.sharding.reachability.BrokenLinks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -141,7 +143,8 @@ class ClusterHealthWarningsTest {
             Optional.empty(),
             0,
             0,
-            Optional.empty());
+            Optional.empty(),
+            List.of());
 
     assertThat(
             ClusterHealthWarnings.of(
@@ -193,7 +196,7 @@ class ClusterHealthWarningsTest {
         .containsExactly("the clock of node h:1 is 90 s behind: run NTP on all nodes");
   }
 
-  private static RegisteredNode osd(int number, String host, String zone) {
+  private static RegisteredNode osd(int number, String host, String zone, NodeId... unreachable) {
     return RegisteredNodeFixtures.create(
         new NodeRegistration(
             node(number),
@@ -211,7 +214,8 @@ class ClusterHealthWarningsTest {
             Optional.empty(),
             0,
             0,
-            Optional.empty()),
+            Optional.empty(),
+            List.of(unreachable)),
         true,
         0);
   }
@@ -532,5 +536,21 @@ class ClusterHealthWarningsTest {
                 StatusCommand.formatDuration(Duration.ofDays(400)),
                 StatusCommand.formatDuration(Duration.ofSeconds(-3))))
         .containsExactly("119s", "119m", "47h", "400d", "0s");
+  }
+
+  @Test
+  void blamesBrokenLinksOnTheNodeThatHasMost() {
+    List<RegisteredNode> nodes =
+        List.of(
+            osd(1, "a", "", node(3)), osd(2, "b", "", node(3), node(9)), osd(3, "c", "", node(1)));
+    ClusterView view =
+        new ClusterView(ViewVersion.NONE, nodes, List.of(), Optional.empty(), 0, List.of());
+
+    assertThat(ClusterHealthWarnings.of(view, List.of()))
+        .filteredOn(line -> line.startsWith("broken link"))
+        .containsExactly(
+            "broken link: node c:3 cannot reach a:1, b:2; check the network and firewalls between them");
+    assertThat(Stream.of(node(1), node(2), node(3)).filter(new BrokenLinks(nodes)::isSuspect))
+        .containsExactly(node(3));
   }
 }

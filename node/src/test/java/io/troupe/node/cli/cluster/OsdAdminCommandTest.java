@@ -72,7 +72,8 @@ final class OsdAdminCommandTest {
             Optional.empty(),
             10 * number,
             0,
-            Optional.empty()),
+            Optional.empty(),
+            List.of()),
         online,
         0);
   }
@@ -243,7 +244,8 @@ final class OsdAdminCommandTest {
                 Optional.empty(),
                 0,
                 0,
-                Optional.empty()),
+                Optional.empty(),
+                List.of()),
             true,
             0);
     List<RegisteredNode> both = List.of(decommissioned, next);
@@ -343,7 +345,8 @@ final class OsdAdminCommandTest {
         stays,
         0,
         0,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   private static RegisteredNode blockedOsd(long bytes, long files, String why) {
@@ -394,7 +397,8 @@ final class OsdAdminCommandTest {
                 Optional.empty(),
                 0,
                 0,
-                Optional.empty()),
+                Optional.empty(),
+                List.of()),
             true,
             0);
 
