@@ -122,10 +122,10 @@ final class NodeKeyEnrolment {
         : SecurityMode.NONE;
   }
 
-  /** Fetches the key of a new node, if its cluster issues keys. */
+  /** Fetches the key of a new node, if its cluster issues keys, or checks the configured key. */
   void fetchBeforeFirstStart() throws IOException {
-    if (mode() != SecurityMode.NONE && !hasConfiguredKey()) {
-      if (options.token().isEmpty() && seedToken.isEmpty()) {
+    if (mode() != SecurityMode.NONE) {
+      if (!hasConfiguredKey() && options.token().isEmpty() && seedToken.isEmpty()) {
         seedToken = seedSecurityProbe.requestToken();
       }
       var unused = key();

@@ -9,6 +9,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
+import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.keys.CaRequestHandler;
 import io.troupe.node.keys.CertificateAuthority;
@@ -212,5 +213,26 @@ final class OsdInstallerTest {
         .hasContent("daemon-reload\nenable --now --quiet troupe@a.service troupe@b.service");
     assertThatThrownBy(() -> units("echo Job failed; false").start(List.of("a")))
         .hasMessageContaining("Job failed");
+  }
+
+  @Test
+  void aConfiguredKeyWithoutRoleOsdIsRefused() throws IOException {
+    TlsKeyFile key = new TlsKeyFile(dir.resolve("admin.pem"));
+    key.write(tls.key().orElseThrow());
+    Config config =
+        ConfigurationLoader.load(
+            Optional.empty(),
+            Map.of("troupe.tls.local-nodes", dir + "/nodes", TlsKeyFile.KEY, key.path().toString()),
+            ConfigFactory.empty());
+    var settings =
+        new OsdInstaller.Settings(
+            config, List.of(ca.address()), Optional.empty(), Optional.empty(), List.of(), false);
+    var installer =
+        new OsdInstaller(settings, units("false"), new DataDiskGuard(config, dir, () -> mounted));
+
+    assertThatThrownBy(() -> installer.install(List.of(disk("a"))))
+        .hasMessageContaining("not for osd");
+
+    assertThat(NodeDefinitions.read(units("false")).texts()).isEmpty();
   }
 }
