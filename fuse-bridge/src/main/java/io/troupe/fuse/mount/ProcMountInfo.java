@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The mount table from {@code /proc/self/mountinfo}; see proc_pid_mountinfo(5). Reading it accesses
@@ -20,8 +22,22 @@ public record ProcMountInfo(List<Entry> entries) {
    *
    * @param device the device number in the kernel's encoding, which names the FUSE connection in
    *     sysfs
+   * @param root the directory of the file system that the mount shows
    */
-  public record Entry(int device, String directory, String type, String source) {}
+  public record Entry(int device, String root, String directory, String type, String source) {
+    /** Whether the outer mount already shows the same directory in this place. */
+    private boolean repeats(Entry outer) {
+      String prefix = withSlash(outer.directory);
+      return device == outer.device
+          && !directory.equals(outer.directory)
+          && directory.startsWith(prefix)
+          && root.equals(withSlash(outer.root) + directory.substring(prefix.length()));
+    }
+
+    private static String withSlash(String path) {
+      return path.endsWith("/") ? path : path + "/";
+    }
+  }
 
   public static ProcMountInfo read() throws IOException {
     return parse(Files.readAllLines(Path.of("/proc/self/mountinfo"), StandardCharsets.ISO_8859_1));
@@ -40,12 +56,24 @@ public record ProcMountInfo(List<Entry> entries) {
         entries.add(
             new Entry(
                 (Integer.parseInt(device[0]) << MINOR_BITS) | Integer.parseInt(device[1]),
+                unescape(fields[3]),
                 unescape(fields[4]),
                 fields[dash + 1],
                 unescape(fields[dash + 2])));
       }
     }
     return new ProcMountInfo(List.copyOf(entries));
+  }
+
+  /**
+   * Omits directories that are bound onto themselves, as systemd does with the StateDirectory of a
+   * sandboxed unit.
+   */
+  public Set<String> mountPointsWithoutSelfBinds() {
+    return entries.stream()
+        .filter(e -> entries.stream().noneMatch(e::repeats))
+        .map(Entry::directory)
+        .collect(Collectors.toSet());
   }
 
   /** Returns the topmost mount on the directory. */

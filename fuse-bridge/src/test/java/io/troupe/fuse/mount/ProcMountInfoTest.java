@@ -19,13 +19,30 @@ class ProcMountInfoTest {
   @Test
   void undoesTheEscapes() {
     assertThat(TABLE.at(Path.of("/mnt/a b")))
-        .contains(new ProcMountInfo.Entry(47, "/mnt/a b", "fuse.troupe", "troupe:v\\x"));
+        .contains(new ProcMountInfo.Entry(47, "/", "/mnt/a b", "fuse.troupe", "troupe:v\\x"));
   }
 
   @Test
   void showsTheMountOnTop() {
     assertThat(TABLE.at(Path.of("/mnt/over")))
-        .contains(new ProcMountInfo.Entry(49, "/mnt/over", "fuse.troupe", "troupe:w"));
+        .contains(new ProcMountInfo.Entry(49, "/", "/mnt/over", "fuse.troupe", "troupe:w"));
     assertThat(TABLE.at(Path.of("/mnt"))).isEmpty();
+  }
+
+  @Test
+  void omitsOnlyDirectoriesThatAreBoundOntoThemselves() {
+    ProcMountInfo table =
+        ProcMountInfo.parse(
+            List.of(
+                "1 0 8:1 /@ / rw - btrfs a rw",
+                "2 1 8:1 /@/var/a /var/a rw - btrfs a rw",
+                "3 1 8:1 /@/srv/b /var/b rw - btrfs a rw",
+                "4 1 8:2 / /disk rw - xfs b rw",
+                "5 4 8:2 / /disk rw - xfs b rw",
+                "6 5 8:2 /c /disk/c rw - xfs b rw",
+                "7 5 8:3 /d /disk/d rw - xfs c rw"));
+
+    assertThat(table.mountPointsWithoutSelfBinds())
+        .containsExactlyInAnyOrder("/", "/var/b", "/disk", "/disk/d");
   }
 }

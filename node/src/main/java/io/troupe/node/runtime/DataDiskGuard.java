@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,12 +45,7 @@ public final class DataDiskGuard {
 
   public static DataDiskGuard ofThisMachine(Config config) {
     return new DataDiskGuard(
-        config,
-        Path.of("/etc"),
-        () ->
-            ProcMountInfo.read().entries().stream()
-                .map(ProcMountInfo.Entry::directory)
-                .collect(Collectors.toSet()));
+        config, Path.of("/etc"), () -> ProcMountInfo.read().mountPointsWithoutSelfBinds());
   }
 
   /** Throws if the directory's disk is not mounted. Creates nothing. */
@@ -88,14 +82,20 @@ public final class DataDiskGuard {
         continue;
       }
       // Compared as text, because the locale may be unable to encode another entry's path.
-      String prefix = fields[1].replace("\\040", " ").replaceFirst("/*$", "/");
-      if (Stream.of(data, real).anyMatch(path -> (path + "/").startsWith(prefix))
+      String prefix = fstabPrefix(fields[1]);
+      boolean isSelfBind = prefix.equals(fstabPrefix(fields[0]));
+      if (!isSelfBind
+          && Stream.of(data, real).anyMatch(path -> (path + "/").startsWith(prefix))
           && !isMounted(resolveLinks(Path.of(prefix)))) {
         throw new IOException(
             "the disk of %s is not mounted: mount %s, or remove it from %s"
                 .formatted(data, Path.of(prefix), fstab));
       }
     }
+  }
+
+  private static String fstabPrefix(String field) {
+    return field.replace("\\040", " ").replaceFirst("/*$", "/");
   }
 
   /** Records a directory's mount point. A full or read-only home directory stops no node. */

@@ -110,6 +110,7 @@ final class DataDiskGuardTest {
         """
         LABEL=root / ext4 defaults
         LABEL=swap none swap sw
+        %1$s/ %1$s none bind,nosuid
         #LABEL=old %1$s xfs defaults
 
         LABEL=a %1$s/disk\\0401/ xfs nofail

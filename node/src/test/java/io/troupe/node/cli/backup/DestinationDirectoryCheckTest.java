@@ -17,8 +17,8 @@ final class DestinationDirectoryCheckTest {
   private static final ProcMountInfo MOUNTS =
       new ProcMountInfo(
           List.of(
-              new ProcMountInfo.Entry(1, "/", "ext4", "root"),
-              new ProcMountInfo.Entry(2, "/media/first-disk", "ext4", "usb")));
+              new ProcMountInfo.Entry(1, "/", "/", "ext4", "root"),
+              new ProcMountInfo.Entry(2, "/", "/media/first-disk", "ext4", "usb")));
 
   private final List<String> warnings = new ArrayList<>();
   @TempDir Path dir;
