@@ -25,6 +25,13 @@ groups:
         annotations:
           summary: "Replicas of kind {{ $labels.kind }} are offline or incomplete; run troupe status."
 
+      - alert: TroupeReplacementPaused
+        expr: max by (job) (troupe_cluster_paused_replacements) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "Too many OSDs are offline to rebuild their data automatically; restart them, or run troupe maintenance --resume-replacement."
+
       - alert: TroupeShardsMissing
         expr: sum by (job) (troupe_coding_data_bytes{state="degraded"}) > 0
         for: 15m

@@ -189,6 +189,12 @@ public final class MetricsServer implements AutoCloseable {
         view,
         RegisteredNode::clockAheadSeconds);
     gauge(
+        "troupe_cluster_paused_replacements",
+        "Offline OSDs that are not replaced because too many are offline.",
+        () ->
+            (double)
+                view.get().services().stream().filter(RegisteredNode::replacementPaused).count());
+    gauge(
         "troupe_cluster_volumes",
         "Volumes registered in the DIR.",
         () -> view.get().volumes().size());

@@ -65,7 +65,8 @@ class MetricsServerTest {
         new ViewVersion(1, 1),
         List.of(
             RegisteredNodeFixtures.create(service(NODE, 70), true, 0),
-            RegisteredNodeFixtures.create(service(new NodeId(new UUID(0, 2)), 0), false, 9_000),
+            RegisteredNodeFixtures.create(service(new NodeId(new UUID(0, 2)), 0), false, 9_000)
+                .postponed(0, true),
             RegisteredNodeFixtures.create(
                 service(new NodeId(new UUID(0, 3)), 0).givenUp(), false, 9_000)),
         List.of());
@@ -137,6 +138,7 @@ class MetricsServerTest {
               "troupe_cluster_nodes{status=\"online\"} 1.0",
               "troupe_cluster_nodes{status=\"offline\"} 1.0",
               "troupe_disk_free_bytes{address=\"h:1\",node=\"%s\"} 70.0".formatted(NODE),
+              "troupe_cluster_paused_replacements 1.0",
               "troupe_node_incomplete_partitions 2.0",
               "troupe_scrub_damaged_objects 3.0",
               "troupe_coding_data_bytes{state=\"degraded\"} 2.0",

@@ -9,6 +9,7 @@ import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -35,6 +36,12 @@ final class ServiceLiveness {
 
   /** Automatic replacement pauses while more than a quarter of the OSDs are offline. */
   private static final int MAX_OFFLINE_DIVISOR = 4;
+
+  /**
+   * The loss of one host and this many other OSDs never pauses replacement. In a small cluster,
+   * ordinary hardware failures exceed a quarter.
+   */
+  private static final int MAX_INDEPENDENT_FAILURES = 2;
 
   /**
    * The last heartbeat of a service.
@@ -194,8 +201,8 @@ final class ServiceLiveness {
 
   /**
    * The offline OSDs, if there are too many to replace. Such an outage is usually one of power or
-   * of the network, and rebuilding would fill the remaining disks. The OSDs of a single host are
-   * never too many, and those that have been replaced already do not count.
+   * of the network, and rebuilding would fill the remaining disks. OSDs that have been replaced
+   * already do not count.
    */
   Set<NodeId> pausedReplacements(ClusterCatalogState state, Instant now) {
     List<NodeRegistration> osds = state.services().stream().filter(s -> s.has(Role.OSD)).toList();
@@ -216,8 +223,11 @@ final class ServiceLiveness {
   }
 
   private static boolean areTooMany(List<NodeRegistration> offline, int osds) {
+    Map<String, Long> perHost =
+        offline.stream()
+            .collect(Collectors.groupingBy(NodeRegistration::host, Collectors.counting()));
     return offline.size() * MAX_OFFLINE_DIVISOR > osds
-        && offline.stream().map(NodeRegistration::host).distinct().count() > 1;
+        && offline.size() - Collections.max(perHost.values()) > MAX_INDEPENDENT_FAILURES;
   }
 
   /**

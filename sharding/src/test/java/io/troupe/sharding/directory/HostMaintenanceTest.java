@@ -218,10 +218,10 @@ final class HostMaintenanceTest {
 
   @Test
   void aLargeOutagePausesReplacementUntilAnOperatorResumesIt() {
-    start(10, 20, 30, 40, 50, 60);
-    put(2, nodes(40, 50, 60), nodes(40, 50, 60));
+    start(10, 20, 30, 40, 50, 60, 70, 80);
+    put(2, nodes(60, 70, 80), nodes(60, 70, 80));
     run(10, 20, 40, 50);
-    assertThat(published(RegisteredNode::replacementPaused)).isEqualTo(nodes(30, 60));
+    assertThat(published(RegisteredNode::replacementPaused)).isEqualTo(nodes(30, 60, 70, 80));
     assertThat(published(RegisteredNode::gone)).isEmpty();
     assertThat(wanted()).contains(node(30));
 
@@ -230,17 +230,38 @@ final class HostMaintenanceTest {
     assertThat(wanted()).doesNotContain(node(30));
 
     run(10, 20, 30, 40, 50);
-    assertThat(state.replaceable()).isEqualTo(nodes(60));
+    assertThat(state.replaceable()).hasSameElementsAs(nodes(60, 70, 80));
+  }
+
+  @Test
+  void twoLostDisksOfSixAreReplaced() {
+    start(10, 20, 30, 40, 50, 60);
+    put(2, nodes(40, 50, 60), nodes(40, 50, 60));
+
+    run(10, 20, 40, 50);
+
+    assertThat(state.sets()).flatMap(ReplicaSet::replicas).isSubsetOf(nodes(10, 20, 40, 50));
+  }
+
+  @Test
+  void lostDisksDoNotPauseTheReplacementOfALostHost() {
+    start(10, 20, 30, 31, 32, 40, 50, 60);
+    put(2, nodes(10, 31, 50), nodes(10, 31, 50));
+    put(3, nodes(20, 32, 60), nodes(20, 32, 60));
+
+    run(10, 20, 40);
+
+    assertThat(published(RegisteredNode::gone)).isEqualTo(nodes(30, 31, 32, 50, 60));
   }
 
   @Test
   void oneLostHostIsReplacedAlsoAfterAnEarlierLoss() {
-    start(10, 20, 30, 31, 40, 50);
+    start(10, 20, 30, 31, 40, 50, 60, 70);
     put(2, nodes(10, 20, 31), nodes(10, 20, 31));
 
     run(10, 20, 40);
 
-    assertThat(published(RegisteredNode::gone)).isEqualTo(nodes(30, 31, 50));
+    assertThat(published(RegisteredNode::gone)).isEqualTo(nodes(30, 31, 50, 60, 70));
     assertThat(wanted()).hasSameElementsAs(nodes(10, 20, 40));
   }
 
