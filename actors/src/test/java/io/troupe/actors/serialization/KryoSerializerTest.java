@@ -10,7 +10,9 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.MasterEpoch;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseMessage;
 import io.troupe.actors.lease.LeaseMessageBatch;
@@ -28,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -198,5 +201,21 @@ final class KryoSerializerTest {
 
   private static <T> ActorRef<T> anActor() {
     return Adapter.toTyped(system.deadLetters());
+  }
+
+  @Test
+  void aUsageReplyKeepsItsNestedLists() {
+    NodeId osd = new NodeId(new UUID(0, 1));
+    Result<VolumeUsage> reply =
+        Result.ok(
+            new VolumeUsage(
+                1,
+                2,
+                3,
+                List.of(osd),
+                List.of(4),
+                List.of(List.of(), List.of(osd), List.of(osd, osd, osd))));
+
+    assertThat(serializer.fromBinary(serializer.toBinary(reply))).isEqualTo(reply);
   }
 }
