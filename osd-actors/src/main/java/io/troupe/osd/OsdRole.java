@@ -234,6 +234,9 @@ public final class OsdRole implements AutoCloseable {
 
   private Behavior<ReplicaCommand> replica(
       ShardedEntityIds.ReplicaId id, Consumer<ActorRef<ReplicaCommand>> end) {
+    if (id.file().equals(ReplicaCommand.ListVolumes.FILE)) {
+      return StoredVolumesEntity.create(() -> servedStore(id.osd()), disk);
+    }
     ReplicaSetHost all = sets;
     boolean isSegment = ReplicaSetHost.isSegment(id.file());
     if (!isSegment && !id.osd().isSet()) {

@@ -272,6 +272,15 @@ public sealed interface ReplicaCommand {
    */
   record GetShardSpace(ActorRef<Result<Long>> replyTo) implements ReplicaCommand {}
 
+  /**
+   * Asks an OSD or a replica set which volumes it has synced data of, in files or in snapshots.
+   * Address it to {@link #FILE} in that store. Since protocol 22.
+   */
+  record ListVolumes(ActorRef<Result<List<VolumeId>>> replyTo) implements ReplicaCommand {
+    /** The pseudo-file whose entity answers. No set has the number 0. */
+    public static final FileId FILE = Coding.file(0);
+  }
+
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}
 }

@@ -524,6 +524,8 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         StripeHealth.SiteShards.class,
         ReplicaCommand.GetShardSpace.class,
         DirServiceCommand.SetMaintenance.class,
-        DirServiceCommand.ResumeReplacement.class);
+        DirServiceCommand.ResumeReplacement.class,
+        SnapshotRequest.ListRetained.class,
+        ReplicaCommand.ListVolumes.class);
   }
 }

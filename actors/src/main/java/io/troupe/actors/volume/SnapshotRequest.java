@@ -124,6 +124,14 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
   record GetInode(int snapshot, long inode, ActorRef<Result<SnapshotInodeChange>> replyTo)
       implements SnapshotRequest {}
 
+  /**
+   * Lists a page of the deleted files whose data remains for a snapshot. Since protocol 22.
+   *
+   * @param afterInode {@link FileScanPage#lastLooked}; 0 to start
+   */
+  record ListRetained(long afterInode, ActorRef<Result<FileScanPage>> replyTo)
+      implements SnapshotRequest {}
+
   // ---- between nodes
 
   /** Describes a deleted file whose data remains for a snapshot, so that it can be migrated. */

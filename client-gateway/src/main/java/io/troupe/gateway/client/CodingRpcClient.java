@@ -11,6 +11,7 @@ import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.StripeHealth;
@@ -21,13 +22,17 @@ import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
-/** Sends the administrative requests about erasure codes, with retries. Any thread may call it. */
+/**
+ * Sends the administrative requests about erasure codes and object stores, with retries. Any thread
+ * may call it.
+ */
 record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
   /** Outlasts the election of a master. */
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(15);
@@ -85,6 +90,17 @@ record CodingRpcClient(ClusterRpcClient cluster, Timer timer) {
                 OsdId.ofSet(set), ReplicaCommand.Coding.file(set), request, STATUS_ATTEMPT_TIMEOUT);
     return retry(
         STATUS_TIMEOUT, () -> cluster.view().set(set).isPresent() ? ask.get() : afterRefresh(ask));
+  }
+
+  CompletionStage<Result<List<VolumeId>>> volumesIn(OsdId store) {
+    return retry(
+        STATUS_TIMEOUT,
+        () ->
+            cluster.askReplica(
+                store,
+                ReplicaCommand.ListVolumes.FILE,
+                ReplicaCommand.ListVolumes::new,
+                STATUS_ATTEMPT_TIMEOUT));
   }
 
   /** Requests are routed by the cached view, which may not have a new volume or set yet. */

@@ -24,16 +24,20 @@ import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.StripeHealth;
 import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.LostAndFoundDirectory;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
@@ -239,6 +243,25 @@ public final class TroupeAdmin implements AutoCloseable {
   public CompletionStage<InodeNameLookupResult> findName(
       PartitionId partition, long inode, long directory, long cookie) {
     return askMrc(partition, r -> new VolumeCommand.FindName(inode, directory, cookie, r));
+  }
+
+  /**
+   * Sends a {@link SnapshotRequest.ListRetained}, under the conditions of {@link #lostAndFound}.
+   */
+  @InternalApi
+  public CompletionStage<FileScanPage> retainedFiles(PartitionId partition, long afterInode) {
+    return askMrc(
+        partition,
+        r -> new VolumeCommand.Snapshots(new SnapshotRequest.ListRetained(afterInode, r)));
+  }
+
+  /**
+   * Sends a {@link ReplicaCommand.ListVolumes}. Fails with EIO if the store does not answer within
+   * a few seconds.
+   */
+  @InternalApi
+  public CompletionStage<List<VolumeId>> volumesIn(OsdId store) {
+    return unwrap(coding.volumesIn(store));
   }
 
   private <T> CompletionStage<T> askMrc(

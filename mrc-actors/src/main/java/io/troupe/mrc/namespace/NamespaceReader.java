@@ -348,6 +348,11 @@ public final class NamespaceReader {
     return tables.filesAt(osd, afterInode, INODES_PER_SCAN);
   }
 
+  /** See {@link io.troupe.actors.volume.SnapshotRequest.ListRetained}. */
+  public FileScanPage retainedFiles(long afterInode) {
+    return tables.retainedFiles(afterInode, INODES_PER_SCAN);
+  }
+
   /** Searches for a name of an inode after a position. Directory 0 starts the search. */
   public InodeNameLookupResult nameOf(long inode, long directory, long cookie) {
     return tables.nameOf(inode, directory, cookie, ENTRIES_PER_SCAN);

@@ -461,8 +461,8 @@ public class PartitionMetadataReader {
     // In this order, because a file moves from the first table to the second.
     List<FileScanPage> pages =
         List.of(
-            filesAt(MetadataTableId.INODE, osd, afterInode, max),
-            filesAt(MetadataTableId.RETAINED, osd, afterInode, max));
+            files(MetadataTableId.INODE, x -> x.has(osd), afterInode, max),
+            files(MetadataTableId.RETAINED, x -> x.has(osd), afterInode, max));
     OptionalLong unfinished =
         pages.stream().filter(p -> !p.isLast()).mapToLong(FileScanPage::lastLooked).min();
     long last =
@@ -479,7 +479,12 @@ public class PartitionMetadataReader {
         unfinished.isEmpty());
   }
 
-  private FileScanPage filesAt(MetadataTableId table, OsdId osd, long afterInode, int max) {
+  FileScanPage retainedFiles(long afterInode, int max) {
+    return files(MetadataTableId.RETAINED, x -> true, afterInode, max);
+  }
+
+  private FileScanPage files(
+      MetadataTableId table, Predicate<ReplicaLocationList> isWanted, long afterInode, int max) {
     List<Long> found = new ArrayList<>();
     long[] last = {afterInode};
     int[] seen = {0};
@@ -490,7 +495,7 @@ public class PartitionMetadataReader {
         (key, value) -> {
           last[0] = NamespaceKeys.inodeIn(key);
           if (value.length > 0
-              && InodeCodec.decode(last[0], value).xlocs().filter(x -> x.has(osd)).isPresent()) {
+              && InodeCodec.decode(last[0], value).xlocs().filter(isWanted).isPresent()) {
             found.add(last[0]);
           }
           return ++seen[0] < max;

@@ -116,6 +116,8 @@ final class PartitionSnapshotService {
                       .tell(Result.ok(s.entries(r.since(), r.fromDirectory(), r.position()))));
       case SnapshotRequest.GetInode r ->
           read(r.snapshot(), 0, r, s -> r.replyTo().tell(Result.ok(s.inode(r.inode()))));
+      case SnapshotRequest.ListRetained r ->
+          r.replyTo().tell(Result.ok(parts.namespace().retainedFiles(r.afterInode())));
       case SnapshotRequest.DescribeRetained r ->
           r.replyTo().tell(parts.namespace().describeRetained(r.inode()));
       case SnapshotRequest.Freeze r -> freeze.freeze(r);

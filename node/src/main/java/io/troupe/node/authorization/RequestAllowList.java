@@ -32,7 +32,7 @@ final class RequestAllowList {
       case ClientRequestEnvelope.ToVolume c -> requiredFor(c.command());
       case ClientRequestEnvelope.ToMember c -> requiredFor(c.command());
       case ClientRequestEnvelope.ToFile c -> requiredFor(c.command());
-      case ClientRequestEnvelope.ToReplica c when isToCodedSet(c) ->
+      case ClientRequestEnvelope.ToReplica c when isToWholeStore(c) ->
           RequiredPrivilege.UNLIMITED_GUEST;
       case ClientRequestEnvelope.ToReplica c ->
           new OsdId(c.file().volume().uuid()).isSet()
@@ -115,6 +115,7 @@ final class RequestAllowList {
           SnapshotRequest.SetDirectoryName _,
           SnapshotRequest.ScanInodes _,
           SnapshotRequest.ScanEntries _,
+          SnapshotRequest.ListRetained _,
           SnapshotRequest.GetInode _ ->
           RequiredPrivilege.UNLIMITED_GUEST;
       default -> RequiredPrivilege.NODE;
@@ -174,11 +175,18 @@ final class RequestAllowList {
     };
   }
 
+  /** Whether a request asks an OSD or a replica set about itself, and concerns no file. */
+  static boolean isToWholeStore(ClientRequestEnvelope.ToReplica request) {
+    return isToCodedSet(request)
+        || (request.command() instanceof ReplicaCommand.ListVolumes
+            && request.file().equals(ReplicaCommand.ListVolumes.FILE));
+  }
+
   /**
    * Whether a request asks a coded set itself. The set's other pseudo-files are its segments, which
    * only nodes may address.
    */
-  static boolean isToCodedSet(ClientRequestEnvelope.ToReplica request) {
+  private static boolean isToCodedSet(ClientRequestEnvelope.ToReplica request) {
     return (request.command() instanceof ReplicaCommand.Coding
             || request.command() instanceof ReplicaCommand.GetStripeHealth)
         && request.osd().isSet()

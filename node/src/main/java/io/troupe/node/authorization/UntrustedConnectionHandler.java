@@ -175,7 +175,7 @@ record UntrustedConnectionHandler(
     NodeId self = dirViewCache.self();
     switch (command) {
       case ClientRequestEnvelope.ToDirectory c -> entities.tell(c.command());
-      case ClientRequestEnvelope.ToReplica c when RequestAllowList.isToCodedSet(c) ->
+      case ClientRequestEnvelope.ToReplica c when RequestAllowList.isToWholeStore(c) ->
           entities.tell(c.osd(), c.file(), c.command());
       case ClientRequestEnvelope.ToReplica c -> toReplica(c, replyTo);
       case ClientRequestEnvelope.Stay c ->

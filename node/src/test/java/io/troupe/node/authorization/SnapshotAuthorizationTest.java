@@ -133,6 +133,7 @@ final class SnapshotAuthorizationTest {
             List.of(
                 requiredFor(new SnapshotRequest.Remove(1, nobody())),
                 requiredFor(new SnapshotRequest.GetInode(1, 1, nobody())),
+                requiredFor(new SnapshotRequest.ListRetained(0, nobody())),
                 requiredFor(new SnapshotRequest.ScanEntries(1, 0, 0, Optional.empty(), nobody())),
                 requiredFor(new ReplicaCommand.FindSnapshotExtents(2, 1, 0, nobody())),
                 requiredFor(

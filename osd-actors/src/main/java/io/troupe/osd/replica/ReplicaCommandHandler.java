@@ -152,6 +152,8 @@ final class ReplicaCommandHandler {
           ReplicaCommand.GetStripeHealth _,
           ReplicaCommand.GetShardSpace _ ->
           refuse(command, Errno.EINVAL, "a request about coding was sent to a regular file");
+      case ReplicaCommand.ListVolumes l ->
+          refuse(l, Errno.EINVAL, "a request for a whole store was sent to a regular file");
       case ReplicaCommand.FindSnapshotExtents f ->
           core.submit(
               new ReplicaRequest.FindSnapshotExtents(

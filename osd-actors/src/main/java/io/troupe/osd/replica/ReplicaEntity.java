@@ -344,6 +344,7 @@ public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, Re
       case ReplicaCommand.GetShardSpace g -> g.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Coding c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.FindSnapshotExtents f -> f.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.ListVolumes l -> l.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}
     }

@@ -240,6 +240,7 @@ final class SegmentReplicaEntity {
       case ReplicaCommand.CopyRange c -> refuse(c);
       case ReplicaCommand.Snapshots _,
           ReplicaCommand.TrimVersions _,
+          ReplicaCommand.ListVolumes _,
           ReplicaCommand.FindSnapshotExtents _,
           ReplicaCommand.RuleOutTruncate _,
           ReplicaCommand.GetStripeHealth _,

@@ -540,6 +540,21 @@ final class PreservedVersionsTest {
   }
 
   @Test
+  void aStoreListsAVolumeUntilNoSnapshotHasItsData() throws ObjectStoreException {
+    ObjectStore objects = root.versions().ofStore().store();
+    write(0, 0, 8, 1);
+    write(1, 0, 8, 1);
+    assertThat(StoredVolumes.in(objects)).containsExactly(VOLUME);
+
+    takeSnapshot();
+    assertThat(retain()).containsExactly(FILE.inode());
+    assertThat(StoredVolumes.in(objects)).containsExactly(VOLUME);
+
+    remove(1);
+    assertThat(StoredVolumes.in(objects)).isEmpty();
+  }
+
+  @Test
   void theRecordOfARemovedVolumeIsDeletedAndStaysDeleted() throws ObjectStoreException {
     takeSnapshot();
     assertThat(storedSet()).isPresent();

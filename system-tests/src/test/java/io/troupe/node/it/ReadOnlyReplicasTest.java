@@ -33,7 +33,7 @@ final class ReadOnlyReplicasTest {
   private static final Duration LIMIT = MultiTenantClusterFixture.LIMIT;
   private static final String IN_A = "-Dtroupe.node.site=a";
   private static final String CACHE_IN_B =
-      "--port 0 -Dtroupe.node.site=b -Dtroupe.osd.cache-size=64MiB";
+      "--port 0 -Dtroupe.node.site=b -Dtroupe.osd.cache-size=64MiB -Dtroupe.osd.cache-only=on";
   private static final List<String> FILES =
       List.of("/plain", "/copies", "/coded", "/.snapshots/before/plain");
 

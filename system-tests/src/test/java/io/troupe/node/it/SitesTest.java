@@ -82,7 +82,17 @@ final class SitesTest {
           "mkvol v --sites a,a,b");
       awaitMasters(client, "a");
       troupe("site a: 2 of 2 nodes online; round trip to b", "status");
-      troupe("\"survivesLossOfSites\":[\"b\"]", "status --json");
+      // Status promises nothing about an OSD that answers late.
+      TestConditionPoller.holds(
+          "the volume survives site b",
+          LIMIT,
+          () -> {
+            try (TroupeProcess status =
+                TroupeProcess.start(
+                    "survivesLossOfSites", List.of("status", "--json", "--node", head))) {
+              return status.readyLine().contains("\"survivesLossOfSites\":[\"b\"]");
+            }
+          });
       readsFromSiteB(client);
 
       troupe("has sites b,a,a", "chvol v --sites b,a,a");

@@ -16,6 +16,7 @@ import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.policy.NodeLabels;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
@@ -34,7 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The part of {@code troupe status} about sites. It is empty in a cluster without them.
+ * The part of {@code troupe status} about sites and caches. It is empty in a cluster without them.
  *
  * @param rootRedundancies of the volumes whose root directory has answered
  */
@@ -43,7 +44,10 @@ record SiteReport(
     ClusterPolicies policies,
     SiteDistances distances,
     List<PartitionStatus> partitions,
-    Map<VolumeId, Redundancy> rootRedundancies) {
+    Map<VolumeId, Redundancy> rootRedundancies,
+    CodedSetsReport coding,
+    DataLocations data,
+    List<SiteOutage> outages) {
   /** Short, because status is needed most while volumes are unavailable. */
   private static final Duration ROOT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -53,10 +57,19 @@ record SiteReport(
       CliConnection troupe,
       ClusterView view,
       ClusterPolicies policies,
-      List<PartitionStatus> partitions)
+      List<PartitionStatus> partitions,
+      CodedSetsReport coding)
       throws InterruptedException {
+    boolean hasCaches =
+        policies.nodes().stream().anyMatch(n -> NodeLabels.mayBeCacheOnly(n.labels()));
+    DataLocations data =
+        hasCaches || !policies.siteNames().isEmpty()
+            ? DataLocations.fetch(troupe, view)
+            : DataLocations.NONE;
+    List<SiteOutage> outages = SiteOutage.all(view, policies, partitions, coding);
     if (policies.siteNames().size() < 2) {
-      return new SiteReport(view, policies, SiteDistances.NONE, partitions, Map.of());
+      return new SiteReport(
+          view, policies, SiteDistances.NONE, partitions, Map.of(), coding, data, outages);
     }
     SiteDistances distances = troupe.await(troupe.admin().sites()).distances();
     Duration timeout = new NetworkDistance(distances.longest()).extend(ROOT_TIMEOUT, 2);
@@ -77,7 +90,8 @@ record SiteReport(
             CompletableFuture.allOf(asked)
                 .handle((all, failure) -> true)
                 .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS));
-    return new SiteReport(view, policies, distances, partitions, Map.copyOf(roots));
+    return new SiteReport(
+        view, policies, distances, partitions, Map.copyOf(roots), coding, data, outages);
   }
 
   private static Stream<RegisteredVolume> active(ClusterView view) {
@@ -164,6 +178,9 @@ record SiteReport(
                   Pluralizer.count(unsited.size(), "node"), unsited.getFirst().record().address()));
     }
     active(view).filter(v -> !sitesOf(v).isEmpty()).forEach(v -> warnAbout(v, lines));
+    active(view)
+        .map(new DataLocationWarnings(view, policies, data, coding)::of)
+        .forEach(lines::addAll);
     return lines;
   }
 
@@ -231,7 +248,9 @@ record SiteReport(
         rootRedundancies.getOrDefault(
             volume.id(),
             new Redundancy(
-                policies.volume(volume.id()).defaultRedundancy(volume.policy().replicas()))));
+                policies.volume(volume.id()).defaultRedundancy(volume.policy().replicas()))),
+        data,
+        outages);
   }
 
   private List<RegisteredNode> nodes(String site) {

@@ -48,7 +48,7 @@ public final class StatusCommand implements Callable<Integer> {
       CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
       List<String> concerns = new ArrayList<>(ClusterHealthWarnings.of(view, partitions, coding));
       ClusterPolicies policies = troupe.await(troupe.admin().policies());
-      SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions);
+      SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions, coding);
       MaintenanceReport maintenance = new MaintenanceReport(view);
       concerns.addAll(0, maintenance.lines(Instant.now()));
       concerns.addAll(sites.warnings());

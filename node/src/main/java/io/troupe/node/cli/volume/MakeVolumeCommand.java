@@ -204,7 +204,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
               ? ""
               : System.lineSeparator()
                   + "This volume "
-                  + SiteLossTolerance.of(view, policies, volume, redundancy).text());
+                  + SiteLossTolerance.ofEmpty(view, policies, volume, redundancy).text());
     } catch (FsException | CommandFailedException | IllegalStateException e) {
       return "The DIR did not report where the replicas are: see troupe status";
     }

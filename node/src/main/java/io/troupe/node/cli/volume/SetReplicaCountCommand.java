@@ -3,12 +3,18 @@ package io.troupe.node.cli.volume;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.Redundancy;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.FileScanPage;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.cluster.FaultToleranceSummary;
@@ -23,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
@@ -86,6 +93,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
 
   private final Semaphore free = new Semaphore(MAX_CONCURRENT_FILES);
   private final AtomicLong done = new AtomicLong();
+  private final AtomicLong retained = new AtomicLong();
   private final AtomicLong directories = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private final AtomicLong copiedBytes = new AtomicLong();
@@ -114,13 +122,16 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
       var unused = troupe.awaitWithRetry(() -> fs.prepareReplicas(redundancy.number())).orThrow();
       FaultToleranceSummary.warning(redundancy.copies(), view).ifPresent(System.err::println);
       if (!top.isDirectory()) {
-        startFile(fs, top.inode(), real.toString());
+        startFile(fs, top.inode(), real.toString(), done);
       } else if (recursive) {
         new DirectoryTreeWalker(
                 fs::readDirectory,
                 (inode, name) -> updateDirectory(fs, inode, name),
-                (inode, name) -> startFile(fs, inode, name))
+                (inode, name) -> startFile(fs, inode, name, done))
             .walk(top.inode(), real.toString());
+        if (top.inode() == FileId.ROOT_INODE) {
+          startRetainedFiles(troupe, fs, view, volume.id());
+        }
       } else {
         updateDirectory(fs, top.inode(), real.toString());
       }
@@ -148,7 +159,36 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
     }
   }
 
-  private void startFile(VolumeFileSystem fs, long inode, String name) throws InterruptedException {
+  /** Runs after the walk, so that it finds the files that were deleted during the walk. */
+  private void startRetainedFiles(
+      CliConnection troupe, VolumeFileSystem fs, ClusterView view, VolumeId volume)
+      throws InterruptedException {
+    if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(view)) {
+      System.err.println(
+          "deleted files in snapshots are not changed; run this command again after upgrading all nodes");
+      return;
+    }
+    for (PartitionId partition :
+        view.volume(volume).map(RegisteredVolume::partitionIds).orElse(List.of())) {
+      try {
+        FileScanPage page = new FileScanPage(List.of(), 0, false);
+        while (!page.isLast()) {
+          page = troupe.await(troupe.admin().retainedFiles(partition, page.lastLooked()));
+          for (long inode : page.inodes()) {
+            startFile(fs, inode, "deleted file with inode " + inode + " in a snapshot", retained);
+          }
+        }
+      } catch (FsException e) {
+        failed.incrementAndGet();
+        System.err.printf(
+            "troupe: cannot list the deleted files in snapshots of partition %d: %s%n",
+            partition.number(), e.detail());
+      }
+    }
+  }
+
+  private void startFile(VolumeFileSystem fs, long inode, String name, AtomicLong count)
+      throws InterruptedException {
     free.acquire();
     AtomicLong before = new AtomicLong();
     Consumer<ReplicasStatus> progress =
@@ -163,7 +203,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
         outcome(fs.setReplicas(inode, redundancy().number(), progress))
             .thenAccept(
                 result -> {
-                  recordResult(name, done, result);
+                  recordResult(name, count, result);
                   free.release();
                 });
   }
@@ -215,7 +255,12 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
   }
 
   private String files() {
-    return Pluralizer.count(done.get(), "file") + " with " + redundancy();
+    return Pluralizer.count(done.get(), "file")
+        + (retained.get() == 0
+            ? ""
+            : " and " + Pluralizer.count(retained.get(), "deleted file") + " in snapshots")
+        + " with "
+        + redundancy();
   }
 
   private Redundancy redundancy() {
@@ -236,6 +281,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
       Map<String, Object> all = new LinkedHashMap<>();
       JsonOutput.putRedundancy(all, redundancy());
       all.put("files", done.get());
+      all.put("snapshotFiles", retained.get());
       all.put("directories", directories.get());
       all.put("failed", failed.get());
       all.put("copiedBytes", copiedBytes.get());
