@@ -118,7 +118,7 @@ public record ObjectStreamSettings(
         c.getInt("max-peers"),
         c.getBytes("memory"),
         Math.toIntExact(c.getBytes("mtu")),
-        c.getBoolean("udp-offload"),
+        !c.hasPath("udp-offload") || c.getBoolean("udp-offload"),
         tlsContext);
   }
 }
