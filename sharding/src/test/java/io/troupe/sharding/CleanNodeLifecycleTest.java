@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.FsException;
+import io.troupe.sharding.joining.ClusterJoiner;
 import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,7 +110,11 @@ final class CleanNodeLifecycleTest {
 
   private static boolean isJoining(Thread starter) {
     return starter.getState() == Thread.State.TIMED_WAITING
-        && Arrays.stream(starter.getStackTrace()).anyMatch(f -> f.getMethodName().equals("join"));
+        && Arrays.stream(starter.getStackTrace())
+            .anyMatch(
+                f ->
+                    f.getClassName().equals(ClusterJoiner.class.getName())
+                        && f.getMethodName().equals("join"));
   }
 
   private static long systems() {
