@@ -73,7 +73,8 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
     long aliveAt = peer == null ? lastHeartbeatAt : peer.aliveAt().orElse(lastHeartbeatAt);
     long aliveAfterHeartbeat = Math.max(0, aliveAt - lastHeartbeatAt);
     long silent = nanos.getAsLong() - lastHeartbeatAt - aliveAfterHeartbeat;
-    if (!hasHeartbeat || silent < probeAfter.toNanos()) {
+    // A helper's later contact delays the verdict, but not the probe.
+    if (!hasHeartbeat || silent + aliveAfterHeartbeat < probeAfter.toNanos()) {
       return true;
     }
     // On a broken link, a refusal may come from a firewall.
@@ -81,7 +82,7 @@ public final class KnockingDetector implements FailureDetector, FailureDetectorW
         aliveAfterHeartbeat < probeAfter.toNanos()
             && probe != null
             && probe.outcomeSince(lastHeartbeatAt) == TcpLivenessProbe.Outcome.REFUSED;
-    return !refused && silent < maxPause.toNanos();
+    return silent < probeAfter.toNanos() || (!refused && silent < maxPause.toNanos());
   }
 
   @Override

@@ -74,6 +74,18 @@ final class KnockingDetectorTest {
   }
 
   @Test
+  void aHelpersLastContactDoesNotDelayTheProbe() {
+    KnockingDetector d = detector();
+    d.heartbeat();
+    published.getLast().recordAlive(now + SECOND / 2);
+    outcome = Outcome.REFUSED;
+
+    assertThat(availableAfter(d, 2)).isTrue();
+    now += SECOND / 2;
+    assertThat(d.isAvailable()).isFalse();
+  }
+
+  @Test
   void silentMemberGetsAcceptablePause() {
     for (Outcome a : new Outcome[] {Outcome.OPENED, Outcome.NONE}) {
       KnockingDetector d = detector();
