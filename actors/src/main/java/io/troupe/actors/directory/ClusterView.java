@@ -6,6 +6,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -66,6 +67,13 @@ public record ClusterView(
   /** Returns how many more members can fail without loss of quorum; negative if quorum is lost. */
   public long spare(ReplicaSet set) {
     return set.keepers().spare(this::isOnline);
+  }
+
+  /** Returns the sets that have a quorum, in linear time. */
+  public List<ReplicaSet> setsWithQuorum() {
+    Set<NodeId> online = new HashSet<>();
+    services.stream().filter(RegisteredNode::online).forEach(s -> online.add(s.record().node()));
+    return sets.stream().filter(s -> s.keepers().spare(online::contains) >= 0).toList();
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -26,6 +27,7 @@ public final class HostRule {
   private final Map<NodeId, String> hostOf = new HashMap<>();
   private final Set<NodeId> available = new HashSet<>();
   private final List<List<NodeId>> sites;
+  private final Map<Integer, Map<String, Integer>> limitsBySize = new ConcurrentHashMap<>();
 
   private HostRule(
       List<NodeRegistration> nodes, Predicate<NodeId> isAvailable, List<List<NodeId>> sites) {
@@ -59,10 +61,9 @@ public final class HostRule {
   public List<NodeRegistration> admitted(
       List<NodeRegistration> candidates, Collection<NodeId> others, int size) {
     Map<String, Integer> limits = limits(size);
-    Map<String, Integer> taken = countByHost(others);
-    return candidates.stream()
-        .filter(s -> taken.getOrDefault(s.host(), 0) < limits.getOrDefault(s.host(), UNLIMITED))
-        .toList();
+    Map<String, Integer> atLimit = countByHost(others);
+    atLimit.entrySet().removeIf(e -> e.getValue() < limits.getOrDefault(e.getKey(), UNLIMITED));
+    return candidates.stream().filter(s -> !atLimit.containsKey(s.host())).toList();
   }
 
   /** Returns the hosts that have too many of a set's replicas. */
@@ -96,6 +97,10 @@ public final class HostRule {
   }
 
   private Map<String, Integer> limits(int size) {
+    return limitsBySize.computeIfAbsent(size, this::computeLimits);
+  }
+
+  private Map<String, Integer> computeLimits(int size) {
     Map<String, Integer> limits = evenShares(size);
     limits.values().removeIf(share -> share > 1 && share >= Math.ceilDiv(size, 2));
     return limits;

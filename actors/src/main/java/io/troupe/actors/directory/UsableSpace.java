@@ -95,12 +95,8 @@ public record UsableSpace(
     osds.forEach(s -> indices.put(s.record().node(), indices.size()));
     Set<Integer> excluded = Set.copyOf(scope.excludedSets());
     List<ReplicaSet> serving =
-        view.sets().stream()
-            .filter(
-                s ->
-                    s.redundancy().equals(redundancy)
-                        && !excluded.contains(s.number())
-                        && view.spare(s) >= 0)
+        view.setsWithQuorum().stream()
+            .filter(s -> s.redundancy().equals(redundancy) && !excluded.contains(s.number()))
             .toList();
     return hosts.forNewFiles(serving, width).stream()
         .map(

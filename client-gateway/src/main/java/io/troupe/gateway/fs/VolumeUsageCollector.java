@@ -16,6 +16,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.fs.UsableSpaceCache.Projection;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
@@ -23,7 +24,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -46,10 +46,7 @@ final class VolumeUsageCollector {
   private final Timer timer;
   private final Map<PartitionId, VolumeUsage> lastKnown = new HashMap<>();
 
-  private record Projection(UsableSpace space, long totalBytes, long freeBytes) {}
-
-  /** Kept because some programs call statfs for every file. */
-  private Optional<Projection> lastProjection = Optional.empty();
+  private final UsableSpaceCache projections;
 
   /** A refresh that has exceeded its timeout. Until it ends, statfs uses the cached view. */
   private CompletableFuture<Done> overdueRefresh = CompletableFuture.completedFuture(Done.DONE);
@@ -65,6 +62,7 @@ final class VolumeUsageCollector {
     this.partitionBroadcaster = partitionBroadcaster;
     this.mrc = mrc;
     this.timer = timer;
+    this.projections = new UsableSpaceCache(timer::after);
   }
 
   /**
@@ -137,12 +135,7 @@ final class VolumeUsageCollector {
             scope,
             redundancy(usages),
             view.volume(volume).map(v -> v.policy().striping().width()).orElse(1));
-    Projection projection =
-        lastProjection
-            .filter(last -> last.space().equals(space))
-            .orElseGet(() -> new Projection(space, space.totalBytes(), space.freeBytes()));
-    lastProjection = Optional.of(projection);
-    return projection;
+    return projections.get(space);
   }
 
   /** Returns the redundancy of new files in the root directory. */

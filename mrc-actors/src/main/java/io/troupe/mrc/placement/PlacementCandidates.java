@@ -75,8 +75,8 @@ public record PlacementCandidates(
   private List<ReplicaSet> setsForNewFiles(int replicas) {
     return HostRule.of(view, weights::allows, PlacementScope.sitesOf(policies, placement))
         .forNewFiles(
-            view.sets().stream()
-                .filter(set -> !set.begins() && matches(set, replicas) && view.spare(set) >= 0)
+            view.setsWithQuorum().stream()
+                .filter(set -> !set.begins() && matches(set, replicas))
                 .toList(),
             view.volume(volume).map(v -> v.policy().striping().width()).orElse(1));
   }

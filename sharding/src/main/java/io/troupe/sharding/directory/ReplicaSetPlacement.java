@@ -319,16 +319,32 @@ final class ReplicaSetPlacement {
       List<NodeRegistration> others,
       List<NodeRegistration> witnesses,
       Map<NodeId, Integer> load) {
+    record Domain(String host, String zone) {}
+    record Sharing(long hosts, long zones, FailureDomainOverlap withWitnesses) {}
+    record Ranked(NodeRegistration osd, Sharing sharing, double cost) {}
+    // Computed once for each host, since a rebalancing pass ranks all OSDs for every replica.
+    Map<Domain, Sharing> byDomain = new HashMap<>();
+    Function<NodeRegistration, Sharing> sharing =
+        s ->
+            byDomain.computeIfAbsent(
+                new Domain(s.host(), s.zone()),
+                domain ->
+                    new Sharing(
+                        others.stream().filter(o -> onOneHost(o, s)).count(),
+                        others.stream().filter(o -> inOneZone(o, s)).count(),
+                        FailureDomainOverlap.of(witnesses, s)));
     return candidates.stream()
+        .map(s -> new Ranked(s, sharing.apply(s), cost(s, load.getOrDefault(s.node(), 0) + 1)))
         .min(
-            Comparator.comparing((NodeRegistration s) -> !s.hasRoom())
-                .thenComparing(s -> others.stream().filter(o -> onOneHost(o, s)).count())
-                .thenComparing(s -> others.stream().filter(o -> inOneZone(o, s)).count())
-                .thenComparing(ReplicaSetPlacement::isFull)
-                .thenComparing(s -> witnesses.contains(s))
-                .thenComparing(s -> FailureDomainOverlap.of(witnesses, s))
-                .thenComparing(s -> cost(s, load.getOrDefault(s.node(), 0) + 1))
-                .thenComparing(s -> s.node().toString()))
+            Comparator.comparing((Ranked r) -> !r.osd().hasRoom())
+                .thenComparingLong(r -> r.sharing().hosts())
+                .thenComparingLong(r -> r.sharing().zones())
+                .thenComparing(r -> isFull(r.osd()))
+                .thenComparing(r -> witnesses.contains(r.osd()))
+                .thenComparing(r -> r.sharing().withWitnesses())
+                .thenComparingDouble(Ranked::cost)
+                .thenComparing(r -> r.osd().node().toString()))
+        .map(Ranked::osd)
         .orElseThrow();
   }
 
