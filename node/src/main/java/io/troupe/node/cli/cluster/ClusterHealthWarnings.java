@@ -188,8 +188,4 @@ public final class ClusterHealthWarnings {
   static boolean isLowOnSpace(NodeRegistration node) {
     return node.freeBytes() < node.capacityBytes() / LOW_SPACE_DIVISOR;
   }
-
-  static List<String> of(ClusterView v, List<PartitionStatus> p, CodedSetsReport c) {
-    return of(v, ClusterPolicies.NONE, p, c);
-  }
 }

@@ -46,8 +46,11 @@ public final class StatusCommand implements Callable<Integer> {
       ClusterView view = troupe.await(troupe.admin().clusterView());
       List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
       CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
-      List<String> concerns = new ArrayList<>(ClusterHealthWarnings.of(view, partitions, coding));
       ClusterPolicies policies = troupe.await(troupe.admin().policies());
+      List<String> concerns =
+          new ArrayList<>(ClusterHealthWarnings.of(view, policies, partitions, coding));
+      SpaceReport space = new SpaceReport(view, policies, partitions);
+      concerns.addAll(space.warnings());
       SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions, coding);
       MaintenanceReport maintenance = new MaintenanceReport(view);
       concerns.addAll(0, maintenance.lines(Instant.now()));
@@ -73,6 +76,8 @@ public final class StatusCommand implements Callable<Integer> {
                     coding.json(),
                     "maintenance",
                     maintenance.json(),
+                    "largestDisks",
+                    space.json(),
                     "concerns",
                     concerns)));
       } else {
