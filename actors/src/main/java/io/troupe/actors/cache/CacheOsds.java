@@ -25,7 +25,8 @@ public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId vol
 
   /**
    * Whether the volume has too few other OSDs for its unreplicated files. Offline and full OSDs
-   * count, so that an outage sends no file to a cache.
+   * count, so that an outage sends no file to a cache. A DIR or MRC with a cache does not count:
+   * where all nodes share one configuration, it would get every file.
    *
    * @param isAllowed whether the volume's placement policy and sites allow such files on an OSD
    */
@@ -34,7 +35,8 @@ public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId vol
     return view.services().stream()
             .filter(s -> !s.drains())
             .map(RegisteredNode::record)
-            .filter(s -> s.has(Role.OSD) && isAllowed.test(s.node()) && !isCache(s))
+            .filter(s -> s.has(Role.OSD) && isAllowed.test(s.node()))
+            .filter(s -> !NodeLabels.mayBeCacheOnly(policies.node(s.node()).labels()))
             .limit(width)
             .count()
         < width;

@@ -244,4 +244,34 @@ final class PlacementCandidatesTest {
     assertThat(RendezvousPlacement.place(new StripingPolicy(4096, 1), candidates(view).list(2), 1))
         .isEqualTo(Result.failed(Errno.ENOSPC, "fewer than 1 OSDs have free space"));
   }
+
+  @Test
+  void filesSpreadOverAllOsdsIfEachHasACache() {
+    NodeRegistration head =
+        NodeRegistrationFixtures.create(
+            node(1),
+            List.of(Role.DIR, Role.MRC, Role.OSD),
+            "h:1",
+            Optional.empty(),
+            1L << 40,
+            1L << 40);
+    ClusterView view =
+        new ClusterView(
+            new ViewVersion(1, 2),
+            Stream.of(head, osd(2), osd(3))
+                .map(s -> new RegisteredNode(s, true, 0, 0, false, false, 0, false))
+                .toList(),
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.NEWEST,
+            List.of());
+    ClusterPolicies policies =
+        ClusterPolicies.NONE.withNodes(
+            Stream.of(1, 2, 3)
+                .map(n -> new NodePolicies(node(n), List.of("troupe.cache=1"), List.of()))
+                .toList());
+
+    assertThat(candidates(view, policies, "").list(1)).hasSize(3);
+    assertThat(ExcludedOsds.of(view, policies, new PartitionId(VOLUME, 0), 0)).isEmpty();
+  }
 }
