@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.id.OsdId;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
@@ -94,6 +95,16 @@ final class SitesTest {
             }
           });
       readsFromSiteB(client);
+      TestConditionPoller.holds(
+          "one store reports the volume's only file",
+          LIMIT,
+          () -> {
+            int volumes = 0;
+            for (OsdId store : await(client.admin().clusterView()).stores()) {
+              volumes += await(client.admin().volumesIn(store)).size();
+            }
+            return volumes == 1;
+          });
 
       troupe("has sites b,a,a", "chvol v --sites b,a,a");
       troupe("sites=b,a,a", "lsvol");
