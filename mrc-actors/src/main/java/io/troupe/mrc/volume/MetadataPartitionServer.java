@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-
 import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.ClusterFeature;

@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.Lock;

@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ProtocolVersions;
