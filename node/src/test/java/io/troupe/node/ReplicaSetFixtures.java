@@ -9,6 +9,6 @@ public final class ReplicaSetFixtures {
   private ReplicaSetFixtures() {}
 
   public static ReplicaSet create(int number, PartitionRecord keepers) {
-    return new ReplicaSet(number, keepers, false, List.of());
+    return new ReplicaSet(number, keepers, false, List.of(), 0);
   }
 }

@@ -66,7 +66,7 @@ final class EntitiesFailoverTest {
                 List.of(volume),
                 Optional.empty(),
                 ProtocolVersions.FIRST,
-                List.of(new ReplicaSet(1, group, false, List.of()))));
+                List.of(new ReplicaSet(1, group, false, List.of(), 0))));
     elect(RECIPIENT, 1);
   }
 

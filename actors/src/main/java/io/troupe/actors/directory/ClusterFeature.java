@@ -36,6 +36,9 @@ public enum ClusterFeature {
   /** The requests for the placement of stripes and for an OSD's space for shards. */
   SHARD_REPORTS(ProtocolVersions.RELEASE_0_4),
 
+  /** Recorded sizes of replica sets, and more sets than OSDs, which older nodes cannot afford. */
+  BOUNDED_SETS(ProtocolVersions.RELEASE_0_4),
+
   /** Indirect probes between nodes, and requests that are relayed to the DIR. */
   LINK_PROBES(ProtocolVersions.RELEASE_0_4),
 

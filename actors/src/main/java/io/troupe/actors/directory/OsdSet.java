@@ -122,6 +122,6 @@ public record OsdSet(int number, PartitionRecord keepers, boolean begins, List<N
   }
 
   ReplicaSet internal() {
-    return new ReplicaSet(number, keepers, begins, witnesses);
+    return new ReplicaSet(number, keepers, begins, witnesses, 0);
   }
 }

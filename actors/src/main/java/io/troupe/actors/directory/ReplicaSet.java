@@ -23,12 +23,15 @@ import java.util.stream.Stream;
  *     and its clients wait that long
  * @param witnesses the members that vote and store the index, but no blocks. A witness can be
  *     promoted to a replica; a replica has to leave the set before it can become a witness
+ * @param recordedBytes the size of one replica, to within a quarter of the {@link ReplicaSetBound}
+ *     and some seconds old; 0 before {@link ClusterFeature#BOUNDED_SETS}
  */
 public record ReplicaSet(
     int number,
     PartitionRecord keepers,
     @AddedInLaterRelease boolean begins,
-    @AddedInLaterRelease List<NodeId> witnesses) {
+    @AddedInLaterRelease List<NodeId> witnesses,
+    @AddedInLaterRelease long recordedBytes) {
   /** The names of all sets' indices in a node's store begin with this. */
   public static final String INDICES = "set-";
 
@@ -113,11 +116,15 @@ public record ReplicaSet(
   }
 
   public ReplicaSet keptBy(PartitionRecord others) {
-    return new ReplicaSet(number, others, begins, witnesses);
+    return new ReplicaSet(number, others, begins, witnesses, recordedBytes);
   }
 
   public ReplicaSet beginning(boolean now) {
-    return new ReplicaSet(number, keepers, now, witnesses);
+    return new ReplicaSet(number, keepers, now, witnesses, recordedBytes);
+  }
+
+  public ReplicaSet withRecordedBytes(long bytes) {
+    return new ReplicaSet(number, keepers, begins, witnesses, bytes);
   }
 
   /** Returns the target members that store blocks. */
@@ -151,7 +158,8 @@ public record ReplicaSet(
         Stream.concat(witnesses.stream(), witness.stream())
             .distinct()
             .filter(n -> !replicas.contains(n))
-            .toList());
+            .toList(),
+        recordedBytes);
   }
 
   public OsdSet toPublic() {

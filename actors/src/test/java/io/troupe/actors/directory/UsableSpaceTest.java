@@ -52,7 +52,8 @@ final class UsableSpaceTest {
             ReplicaSet.nextNumber(sets, redundancy.code()).orElseThrow(),
             PartitionRecord.first(nodes(members)),
             false,
-            List.of()));
+            List.of(),
+            0));
   }
 
   private UsableSpace space(Redundancy redundancy, PlacementScope scope, int width) {

@@ -102,6 +102,6 @@ class RedundancyTest {
 
   private static ReplicaSet set(int number) {
     return new ReplicaSet(
-        number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))), false, List.of());
+        number, PartitionRecord.first(List.of(new NodeId(new UUID(0, 1)))), false, List.of(), 0);
   }
 }

@@ -46,7 +46,8 @@ final class FileAllocationQueriesTest {
   /** Asks about a set whose master and second member are empty. */
   private static boolean hasAmpleSpace(RegisteredNode third, List<NodeId> witnesses) {
     ReplicaSet set =
-        new ReplicaSet(1, PartitionRecord.first(List.of(MASTER, SECOND, THIRD)), false, witnesses);
+        new ReplicaSet(
+            1, PartitionRecord.first(List.of(MASTER, SECOND, THIRD)), false, witnesses, 0);
     ClusterView view =
         new ClusterView(
             ViewVersion.NONE,

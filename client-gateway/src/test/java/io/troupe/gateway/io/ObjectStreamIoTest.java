@@ -143,7 +143,8 @@ final class ObjectStreamIoTest {
                   Optional.empty(),
                   ProtocolVersions.NEWEST,
                   List.of(
-                      new ReplicaSet(SET.set(), PartitionRecord.first(members), false, List.of())));
+                      new ReplicaSet(
+                          SET.set(), PartitionRecord.first(members), false, List.of(), 0)));
             }
           };
       ObjectStreamIo io = new ObjectStreamIo(cluster, client);

@@ -145,7 +145,7 @@ final class ReadRedirectFollowerTest {
               ProtocolVersions.NEWEST,
               List.of(
                   new ReplicaSet(
-                      3, PartitionRecord.first(List.of(MASTER, NEAR)), false, List.of())));
+                      3, PartitionRecord.first(List.of(MASTER, NEAR)), false, List.of(), 0)));
       StubClusterRpcClient cluster =
           new StubClusterRpcClient() {
             @Override

@@ -63,7 +63,7 @@ final class PlacementCandidatesTest {
 
   private static ReplicaSet set(int number, int one, int other) {
     return new ReplicaSet(
-        number, PartitionRecord.first(List.of(node(one), node(other))), false, List.of());
+        number, PartitionRecord.first(List.of(node(one), node(other))), false, List.of(), 0);
   }
 
   private static ClusterView view(ReplicaSet... sets) {

@@ -66,7 +66,8 @@ final class ReplicaSetPlacement {
         break;
       }
       chosen.forEach(n -> load.merge(n, 1, Integer::sum));
-      all.add(new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen), false, List.of()));
+      all.add(
+          new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen), false, List.of(), 0));
     }
     return List.copyOf(all.subList(known.size(), all.size()));
   }

@@ -94,7 +94,7 @@ final class HostMaintenanceTest {
     state =
         state.with(
             List.of(
-                new ReplicaSet(set, new PartitionRecord(1, members, wanted), false, List.of())));
+                new ReplicaSet(set, new PartitionRecord(1, members, wanted), false, List.of(), 0)));
   }
 
   private void start(int... online) {

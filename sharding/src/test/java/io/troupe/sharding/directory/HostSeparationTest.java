@@ -39,7 +39,7 @@ final class HostSeparationTest {
   }
 
   private static ReplicaSet set(int number, int... members) {
-    return new ReplicaSet(number, PartitionRecord.first(nodes(members)), false, List.of());
+    return new ReplicaSet(number, PartitionRecord.first(nodes(members)), false, List.of(), 0);
   }
 
   private void add(boolean isOnline, long freeBytes, int... numbers) {

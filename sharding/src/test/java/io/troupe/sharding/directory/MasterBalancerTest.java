@@ -462,7 +462,7 @@ final class MasterBalancerTest {
 
   @Test
   void remembersSetSizeAcrossMasters() {
-    ReplicaSet set = new ReplicaSet(3, PartitionRecord.first(NODES), false, List.of());
+    ReplicaSet set = new ReplicaSet(3, PartitionRecord.first(NODES), false, List.of(), 0);
     assertThat(masterBalancer.bytes(set)).isZero();
     List<MemberStatus> members = List.of(new MemberStatus(node(0), true, 40));
 

@@ -121,7 +121,8 @@ class ReplicaSetPlacementTest {
         PartitionRecord.first(
             IntStream.of(members).mapToObj(ReplicaSetPlacementTest::node).toList()),
         false,
-        List.of());
+        List.of(),
+        0);
   }
 
   private static List<NodeRegistration> osdsWithout(int count, int... gone) {

@@ -198,7 +198,7 @@ final class WitnessPlacementTest {
     run(10, 20, 30);
     run(10);
     List<NodeId> all = List.of(node(10), node(20), node(30));
-    ReplicaSet before = new ReplicaSet(1, PartitionRecord.first(all), false, List.of());
+    ReplicaSet before = new ReplicaSet(1, PartitionRecord.first(all), false, List.of(), 0);
     ReplicaSet recovered = before.keptBy(new PartitionRecord(9, List.of(node(10)), all));
 
     state = core.services.decommission(state, node(30), now).orThrow().orElseThrow();

@@ -301,7 +301,7 @@ class ClusterHealthWarningsTest {
             List.of(
                 ReplicaSetFixtures.create(1, three),
                 ReplicaSetFixtures.create(2, three),
-                new ReplicaSet(3, three, true, List.of())));
+                new ReplicaSet(3, three, true, List.of(), 0)));
     ReplicaSetHealth all = ReplicaSetHealth.of(view, List.of(counted(1, 700), counted(2, 42)));
     ReplicaSetHealth some = ReplicaSetHealth.of(view, List.of(counted(1, 700)));
 
@@ -450,7 +450,11 @@ class ClusterHealthWarningsTest {
   void warnsAboutReplicasInOneFailureDomain() {
     ReplicaSet set =
         new ReplicaSet(
-            1, PartitionRecord.first(List.of(node(1), node(2), node(3))), false, List.of(node(3)));
+            1,
+            PartitionRecord.first(List.of(node(1), node(2), node(3))),
+            false,
+            List.of(node(3)),
+            0);
     RegisteredNode witness = osd(3, "c", "z");
 
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x"), witness), set))

@@ -38,7 +38,7 @@ final class HostStopCheckTest {
               List.of(),
               Optional.empty(),
               ProtocolVersions.NEWEST,
-              List.of(new ReplicaSet(1, GROUP, false, List.of()))),
+              List.of(new ReplicaSet(1, GROUP, false, List.of(), 0))),
           "h1");
 
   private static NodeId node(int n) {

@@ -81,7 +81,7 @@ final class MakeVolumeCommandTest {
     ClusterView three = cluster(3, 3, 3);
     PartitionRecord all = three.keepers().orElseThrow();
     List<ReplicaSet> sets =
-        List.of(new ReplicaSet(1, all, false, List.of(all.members().getLast())));
+        List.of(new ReplicaSet(1, all, false, List.of(all.members().getLast()), 0));
     var view =
         new ClusterView(
             ViewVersion.NONE,
