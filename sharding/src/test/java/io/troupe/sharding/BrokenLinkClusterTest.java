@@ -1,15 +1,24 @@
 package io.troupe.sharding;
 
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.TlsContext;
+import io.troupe.sharding.joining.ClusterIdentityStore;
+import io.troupe.sharding.joining.ClusterJoinSettings;
+import io.troupe.sharding.joining.ClusterMemberLifecycle;
 import io.troupe.testkit.TestConditionPoller;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -128,5 +137,54 @@ final class BrokenLinkClusterTest {
       oldest.terminate();
       oldest.getWhenTerminated().toCompletableFuture().join();
     }
+  }
+
+  @Test
+  void oneOfTwoMembershipsWithoutAMajorityGivesWay() throws Exception {
+    ActorSystem<?> higher;
+    int port;
+    try (Socket reserved = new Socket()) {
+      reserved.bind(new InetSocketAddress("127.0.0.2", 0));
+      port = reserved.getLocalPort();
+      higher = bootstrap(3, 0, List.of("127.0.0.2:" + port));
+    }
+    List<ActorSystem<?>> systems = new ArrayList<>(List.of(higher));
+    try {
+      systems.add(bootstrap(2, port, List.of()));
+      TestConditionPoller.holds(
+          "the node with the higher address stops",
+          LIMIT,
+          () -> Cluster.get(higher.classicSystem()).isTerminated());
+    } finally {
+      systems.forEach(ActorSystem::terminate);
+      systems.forEach(s -> s.getWhenTerminated().toCompletableFuture().join());
+    }
+  }
+
+  private ActorSystem<?> bootstrap(int number, int port, List<String> peers)
+      throws InterruptedException {
+    var identity =
+        new ClusterIdentityStore() {
+          @Override
+          public Optional<UUID> cluster() {
+            return Optional.of(new UUID(1, 1));
+          }
+
+          @Override
+          public void saveClusterId(UUID cluster) {}
+        };
+    return ClusterMemberLifecycle.start(
+        new ClusterJoinSettings(
+            "127.0.0." + number,
+            port,
+            new NodeId(new UUID(0, number)),
+            Set.of(Role.DIR),
+            List.of(),
+            peers,
+            identity,
+            ClusterNodeFixture.config(number, dir, CONFIG)),
+        TlsContext.NONE,
+        LIMIT,
+        _ -> {});
   }
 }

@@ -116,17 +116,19 @@ final class ClusterNodeFixture implements AutoCloseable {
     }
   }
 
+  static Config config(int number, Path data, String overrides) {
+    return ConfigFactory.parseString(overrides)
+        .withFallback(ConfigFactory.parseString(FASTER))
+        .withFallback(LsmPluginConfig.forDirectory(data.resolve("node" + number)))
+        .withFallback(ConfigFactory.parseFile(new File("../application.conf")))
+        .withFallback(ConfigFactory.defaultReference())
+        .resolve();
+  }
+
   /** Starts a member that hosts nothing. */
   static ActorSystem<?> join(
       int number, Set<Role> roles, Path data, int port, String overrides, String... seeds)
       throws InterruptedException {
-    Config config =
-        ConfigFactory.parseString(overrides)
-            .withFallback(ConfigFactory.parseString(FASTER))
-            .withFallback(LsmPluginConfig.forDirectory(data.resolve("node" + number)))
-            .withFallback(ConfigFactory.parseFile(new File("../application.conf")))
-            .withFallback(ConfigFactory.defaultReference())
-            .resolve();
     return ClusterMemberLifecycle.start(
         new ClusterJoinSettings(
             "127.0.0.1",
@@ -136,7 +138,7 @@ final class ClusterNodeFixture implements AutoCloseable {
             List.of(seeds),
             List.of(),
             ClusterIdentityStore.NONE,
-            config),
+            config(number, data, overrides)),
         TlsContext.NONE,
         LIMIT,
         system -> {

@@ -11,6 +11,7 @@ import io.troupe.sharding.link.NodeConnectionListener;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -44,6 +45,7 @@ final class PeerIdentityEndpoint {
   private static final Duration CLUSTER_ID_INTERVAL = Duration.ofMillis(500);
   private static final Duration SPREAD_INTERVAL = Duration.ofSeconds(5);
 
+  private static final Duration MERGE_INTERVAL = Duration.ofSeconds(15);
   private static final Set<MemberStatus> ADMITTED =
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
 
@@ -69,6 +71,10 @@ final class PeerIdentityEndpoint {
 
   private record SpreadFence() implements Command {}
 
+  private record FindOtherMembership() implements Command {}
+
+  private record StrangerProbed(PeerProbeResult result) implements Command {}
+
   private record ProbeCompleted(PeerProbeResult result) implements Command {}
 
   private final ActorContext<Command> context;
@@ -78,6 +84,7 @@ final class PeerIdentityEndpoint {
   private final FencedNodes fenced;
   private final Supplier<ClusterJoinPhase> stage;
   private final ClusterIdentityStore memory;
+  private final List<String> known;
   private volatile Optional<UUID> id;
 
   private PeerIdentityEndpoint(
@@ -92,13 +99,13 @@ final class PeerIdentityEndpoint {
     this.stage = stage;
     this.memory = settings.memory();
     this.id = memory.cluster();
+    this.known = Stream.concat(settings.seeds().stream(), settings.rejoin().stream()).toList();
     StartupWaitReason startupWaitReason = StartupWaitReason.get(context.getSystem());
     NodeConnectionListener.of(context.getSystem())
         .ifPresent(
             port -> {
               port.setHandshakeSources(() -> id, startupWaitReason::reason);
-              List<String> known =
-                  Stream.concat(settings.seeds().stream(), settings.rejoin().stream()).toList();
+
               EvictionDetector.start(context.getSystem(), port, known, () -> id);
             });
   }
@@ -112,6 +119,7 @@ final class PeerIdentityEndpoint {
                   context.setLoggerName(PeerIdentityEndpoint.class);
                   PeerIdentityEndpoint r = new PeerIdentityEndpoint(context, settings, stage);
                   timers.startTimerWithFixedDelay(new SpreadFence(), SPREAD_INTERVAL);
+                  timers.startTimerWithFixedDelay(new FindOtherMembership(), MERGE_INTERVAL);
                   if (r.id.isEmpty()) {
                     timers.startTimerWithFixedDelay(new ResolveClusterId(), CLUSTER_ID_INTERVAL);
                   }
@@ -121,6 +129,8 @@ final class PeerIdentityEndpoint {
                           case Hello h -> r.onHello(h);
                           case ResolveClusterId l -> r.resolveClusterId();
                           case SpreadFence s -> r.spreadFence();
+                          case FindOtherMembership f -> r.findOtherMembership();
+                          case StrangerProbed p -> r.giveWayTo(p.result());
                           case ProbeCompleted(PeerProbeResult.Node n) ->
                               n.cluster().ifPresent(r::adoptClusterId);
                           case ProbeCompleted t -> {}
@@ -186,6 +196,28 @@ final class PeerIdentityEndpoint {
           .forEach(targets::add);
     }
     targets.forEach(address -> peerDiscoveryClient.greet(address, true));
+  }
+
+  /** A DIR member without a majority probes the former peers that are not members. */
+  private void findOtherMembership() {
+    PeerProbeResult.Node own = describeSelf();
+    if (own.isCutOff() && own.dirMembers().contains(self)) {
+      Set<String> strangers = new HashSet<>(known);
+      own.members().forEach(m -> strangers.remove(m.address()));
+      strangers.forEach(
+          address ->
+              context.pipeToSelf(
+                  peerDiscoveryClient.greet(address, true),
+                  (result, _) -> new StrangerProbed(result)));
+    }
+  }
+
+  private void giveWayTo(PeerProbeResult result) {
+    if (result instanceof PeerProbeResult.Node other
+        && MembershipMergePolicy.givesWay(describeSelf(), other)) {
+      context.getLog().warn("event=taken-out by={} reason=second-membership", other.node());
+      cluster.down(cluster.selfAddress());
+    }
   }
 
   private void onHello(Hello hello) {
