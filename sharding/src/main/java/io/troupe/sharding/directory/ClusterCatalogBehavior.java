@@ -299,7 +299,7 @@ final class ClusterCatalogBehavior
     if (expired.isPresent()) {
       return Effect().persist(expired.get()).thenRun(this::publish);
     }
-    if (!state.maintenance().isEmpty()) {
+    if (state.dirGroup().isPresent()) {
       core.hosts
           .dirSuccessor(state, self(), leadership.group().status().members(), time.instant())
           .ifPresent(to -> leadership.group().moveTo(to, () -> {}));

@@ -12,6 +12,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.directory.ClusterCatalogState.MaintenanceWindow;
+import io.troupe.sharding.reachability.BrokenLinks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -150,10 +151,16 @@ final class HostMaintenancePlanner {
                     .toList()));
   }
 
-  /** The member that should take over the DIR now, if its master {@code self} is in maintenance. */
+  /**
+   * The member that should take over the DIR now, if its master {@code self} is in maintenance or
+   * at a broken link.
+   */
   Optional<NodeId> dirSuccessor(
       ClusterCatalogState state, NodeId self, List<MemberStatus> members, Instant now) {
-    if (now.isBefore(nextHandover) || !state.nodesInMaintenance().contains(self)) {
+    boolean isInMaintenance = state.nodesInMaintenance().contains(self);
+    var links =
+        new BrokenLinks(state.services().stream().map(s -> liveness.status(s, now)).toList());
+    if (now.isBefore(nextHandover) || (!isInMaintenance && links.peersOf(self).isEmpty())) {
       return Optional.empty();
     }
     List<NodeId> candidates =
@@ -161,6 +168,7 @@ final class HostMaintenancePlanner {
             .filter(MemberStatus::isCompleteReplica)
             .map(MemberStatus::node)
             .filter(available(state, now)::contains)
+            .filter(node -> isInMaintenance || links.peersOf(node).isEmpty())
             .toList();
     if (candidates.isEmpty()) {
       return Optional.empty();

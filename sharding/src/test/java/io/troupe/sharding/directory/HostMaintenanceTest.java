@@ -7,6 +7,7 @@ import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -274,5 +275,36 @@ final class HostMaintenanceTest {
     assertThat(wanted()).hasSameElementsAs(nodes(10, 20, 40));
     run(10, 20, 40, 60);
     assertThat(wanted()).hasSameElementsAs(nodes(10, 20, 60));
+  }
+
+  @Test
+  void theDirMovesToAMemberWithoutBrokenLinks() {
+    start(10, 20, 30);
+    List<MemberStatus> members = reports().getFirst().members();
+    assertThat(core.hosts.dirSuccessor(state, node(10), members, now)).isEmpty();
+
+    var cutOff =
+        new NodeRegistration(
+            node(20),
+            List.of(Role.OSD),
+            "h2:20",
+            StreamEndpoints.LISTENING,
+            1L << 40,
+            1L << 39,
+            Optional.of(new Build("v", protocol, Instant.EPOCH)),
+            "",
+            Optional.empty(),
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty(),
+            nodes(10));
+    state = core.services.heartbeat(state, cutOff, now).orThrow().orElse(state);
+
+    assertThat(core.hosts.dirSuccessor(state, node(30), members, now)).isEmpty();
+    assertThat(core.hosts.dirSuccessor(state, node(10), members, now)).contains(node(30));
   }
 }
