@@ -158,6 +158,21 @@ public final class ErasureCoder {
     return stripeHealth;
   }
 
+  /** Whether the next step codes or rebuilds a stripe, for which it needs buffers. */
+  public boolean hasJob() {
+    return job.isPresent();
+  }
+
+  /** Whether the coder keeps the buffers of a job for the next one. */
+  public boolean hasBuffers() {
+    return !buffers.isEmpty();
+  }
+
+  /** Gives up the buffers, between two jobs or after the last step. */
+  public void releaseBuffers() {
+    buffers.release();
+  }
+
   /** Whether writers will soon need the space that coding frees, as of the last step. */
   public boolean isShortOfSpace() {
     return isShortOfSpace;

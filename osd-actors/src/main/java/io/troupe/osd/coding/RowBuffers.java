@@ -35,4 +35,8 @@ final class RowBuffers {
   void release() {
     ring.clear();
   }
+
+  boolean isEmpty() {
+    return ring.isEmpty();
+  }
 }

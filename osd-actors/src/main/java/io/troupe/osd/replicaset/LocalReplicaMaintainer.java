@@ -62,6 +62,7 @@ public final class LocalReplicaMaintainer {
   private final UnreferencedBlockReclaimer reclaimer;
   private final CodedCopyRemover codedCopies;
   private final AtomicReference<@Nullable Leadership> leadership = new AtomicReference<>();
+  private boolean hasBacklog;
 
   /**
    * Creates a member. All later changes of the records must pass {@link #applying}.
@@ -134,15 +135,33 @@ public final class LocalReplicaMaintainer {
 
   /** Heals for one burst, and returns the pause before the next; empty if nothing is left to do. */
   public Optional<Duration> heal() throws IOException {
-    return paced(healer);
+    long startedAt = now();
+    long maxBytes =
+        Math.min(
+            burstBytes(startedAt), hasBacklog ? Long.MAX_VALUE : RecoveryThrottle.MIN_BURST_BYTES);
+    ReplicaHealer.Burst burst = healer.step(maxBytes, startedAt);
+    hasBacklog =
+        burst.hasMore() && burst.bytes() >= Math.min(maxBytes, RecoveryThrottle.MIN_BURST_BYTES);
+    return pauseAfter(burst, startedAt);
+  }
+
+  /** Whether the next burst may be large. A small one need not wait for those of other sets. */
+  boolean hasBacklog() {
+    return hasBacklog;
   }
 
   Optional<Duration> paced(ReplicaHealer work) throws IOException {
     long startedAt = now();
-    boolean isRemote = recoverySourceSelector.isFirstSourceRemote();
-    ReplicaHealer.Burst burst =
-        work.step(
-            isRemote ? pace.remoteBurstBytes(startedAt) : pace.burstBytes(startedAt), startedAt);
+    return pauseAfter(work.step(burstBytes(startedAt), startedAt), startedAt);
+  }
+
+  private long burstBytes(long now) {
+    return recoverySourceSelector.isFirstSourceRemote()
+        ? pace.remoteBurstBytes(now)
+        : pace.burstBytes(now);
+  }
+
+  private Optional<Duration> pauseAfter(ReplicaHealer.Burst burst, long startedAt) {
     if (!burst.hasMore() || burst.bytes() == 0) {
       return burst.hasMore() ? Optional.of(Duration.ZERO) : Optional.empty();
     }
@@ -151,7 +170,7 @@ public final class LocalReplicaMaintainer {
       pace.sourceIsBusy(now());
     }
     return Optional.of(
-        isRemote
+        recoverySourceSelector.isFirstSourceRemote()
             ? pace.pauseAfterRemote(burst.bytes(), startedAt, now())
             : pace.pauseAfter(burst.bytes(), startedAt, now()));
   }

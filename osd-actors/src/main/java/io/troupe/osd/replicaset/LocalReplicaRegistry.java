@@ -67,7 +67,8 @@ final class LocalReplicaRegistry {
               () -> storesBlocks(set),
               new ObjectIndexSstableScrubber(
                   store, set, settings.scrubInterval(), System.nanoTime()),
-              scrubber);
+              scrubber,
+              shared);
     }
 
     synchronized LocalReplicaMaintainer open() throws IOException {
@@ -89,7 +90,7 @@ final class LocalReplicaRegistry {
                 others,
                 new LocalReplicaMaintainer.Limits(
                     settings.reserveBytes(), OBJECTS_PER_STEP, RECENT_OBJECTS),
-                pace,
+                shared.pace,
                 System::nanoTime);
         member = opened;
       }
@@ -108,7 +109,7 @@ final class LocalReplicaRegistry {
   private final OsdSettings settings;
   private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer readBalancer;
-  private final RecoveryThrottle pace;
+  private final SharedSetResources shared;
   private final LocalShardStore shards;
   private final Map<Integer, LocalReplicaDisk> copies = new ConcurrentHashMap<>();
   private final Map<Integer, SetMembership> joined = new ConcurrentHashMap<>();
@@ -125,14 +126,14 @@ final class LocalReplicaRegistry {
       OsdSettings settings,
       BackgroundDataScrubber scrubber,
       ReadLoadBalancer readBalancer,
-      RecoveryThrottle pace) {
+      SharedSetResources shared) {
     this.directory = directory;
     this.store = store;
     this.dirViewCache = dirViewCache;
     this.settings = settings;
     this.scrubber = scrubber;
     this.readBalancer = readBalancer;
-    this.pace = pace;
+    this.shared = shared;
     this.shards =
         new LocalShardStore(directory.resolveSibling("shards"), settings.reserveBytes(), scrubber);
   }

@@ -8,11 +8,21 @@ import java.util.function.LongSupplier;
 /**
  * Throttles the recovery of all sets of an OSD. Blocks are fetched in bursts, and each burst is
  * synced. A client's sync waits for everything queued on the disk, so under client load the bursts
- * are small and have pauses between them. Thread-safe; times come from {@link System#nanoTime}.
+ * are short, with pauses that grow with the load. Thread-safe; times come from {@link
+ * System#nanoTime}.
  */
 public final class RecoveryThrottle {
   /** A few milliseconds of disk time. */
-  static final long BUSY_BURST_BYTES = 2L << 20;
+  static final long MIN_BURST_BYTES = 2L << 20;
+
+  /** Under client load. A shorter burst would spend most of a hard disk's time on its syncs. */
+  private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /**
+   * From this many client operations a second on, recovery takes only its share. It is well below a
+   * hard disk's limit, so that a client that recovery slows down gains time with each sample.
+   */
+  private static final double FULL_LOAD_PER_SECOND = 32;
 
   /** From another site, a burst must last several round trips to fill the link. */
   private static final int REMOTE_BURST_FACTOR = 4;
@@ -43,11 +53,37 @@ public final class RecoveryThrottle {
   private long freeAt;
 
   private long sourceBusyUntil;
+  private volatile long busyBurstBytes = MIN_BURST_BYTES;
+
+  // Separate, or each short step of coding would wait for a whole burst of healing.
+  private final TimeShare healing;
+  private final TimeShare coding;
+
+  /** Divides the disk's time between the clients and one kind of work of all sets. */
+  private final class TimeShare {
+    private long paidAt;
+
+    TimeShare(long now) {
+      paidAt = now;
+    }
+
+    /** Returns the pause. A set that has waited for a stalled peer bears most of that alone. */
+    long charge(long worked, double load, long now) {
+      double clientPercent = load * (100 - sharePercent);
+      if (clientPercent == 0) {
+        return 0;
+      }
+      double pauseFactor = clientPercent / (100 - clientPercent);
+      long shared = Math.min(worked, 2 * BURST_NANOS);
+      paidAt = now + Math.max(0, paidAt + shared - now) + (long) (shared * pauseFactor);
+      return Math.max(paidAt - now, (long) (worked * pauseFactor));
+    }
+  }
 
   /**
    * Creates a throttle.
    *
-   * @param sharePercent share of the time that a set's recovery may take while clients use the OSD
+   * @param sharePercent share of the time that recovery may take while clients keep the OSD busy
    * @param clientOperations counts the client operations so far
    */
   public RecoveryThrottle(
@@ -73,6 +109,8 @@ public final class RecoveryThrottle {
     this.sharePercent = sharePercent;
     this.diskActivityMonitor =
         new DiskActivityMonitor(clientOperations, TimeUnit.NANOSECONDS.toMillis(now));
+    this.healing = new TimeShare(now);
+    this.coding = new TimeShare(now);
     this.freeAt = now;
     this.sourceBusyUntil = now;
   }
@@ -82,9 +120,15 @@ public final class RecoveryThrottle {
     return new RecoveryThrottle(Long.MAX_VALUE, 100, () -> 0, System.nanoTime());
   }
 
-  /** Whether clients use this OSD. */
+  /** Whether clients use this OSD so much that those who read from it should yield. */
   boolean isBusy(long now) {
-    return diskActivityMonitor.isBusy(TimeUnit.NANOSECONDS.toMillis(now));
+    return load(diskActivityMonitor, now) >= 0.5;
+  }
+
+  /** From 0 for an idle disk to 1. */
+  private static double load(DiskActivityMonitor monitor, long now) {
+    return Math.min(
+        1, monitor.operationsPerSecond(TimeUnit.NANOSECONDS.toMillis(now)) / FULL_LOAD_PER_SECOND);
   }
 
   /** Clients use an OSD that this one reads from. It counts like local use for a few seconds. */
@@ -92,14 +136,14 @@ public final class RecoveryThrottle {
     sourceBusyUntil = now + SOURCE_BUSY_NANOS;
   }
 
-  private synchronized boolean yieldsToClients(long now) {
-    return sharePercent < 100 && (isBusy(now) || now - sourceBusyUntil < 0);
+  private synchronized double clientLoad(long now) {
+    return Math.max(load(diskActivityMonitor, now), now - sourceBusyUntil < 0 ? 1 : 0);
   }
 
   /** Returns how many bytes to fetch before the next sync and pause. */
   long burstBytes(long now) {
     return Math.min(
-        yieldsToClients(now) ? BUSY_BURST_BYTES : IDLE_BURST_BYTES,
+        sharePercent < 100 && clientLoad(now) > 0 ? busyBurstBytes : IDLE_BURST_BYTES,
         bytesPerSecond / MIN_BURSTS_PER_SECOND);
   }
 
@@ -109,14 +153,18 @@ public final class RecoveryThrottle {
    * @param startedAt when the burst started
    */
   Duration pauseAfter(long bytes, long startedAt, long now) {
-    return pause(bytes, startedAt, now, yieldsToClients(now), MAX_CHARGED_NANOS);
+    if (bytes >= MIN_BURST_BYTES) {
+      long fitting = bytes * BURST_NANOS / Math.max(1, now - startedAt);
+      busyBurstBytes = Math.clamp(fitting, MIN_BURST_BYTES, IDLE_BURST_BYTES);
+    }
+    return pause(bytes, startedAt, now, healing, clientLoad(now), MAX_CHARGED_NANOS);
   }
 
   /** As {@link #burstBytes}, for blocks from another site. */
   long remoteBurstBytes(long now) {
     return Math.max(
         burstBytes(now),
-        Math.min(REMOTE_BURST_FACTOR * BUSY_BURST_BYTES, bytesPerSecond / MIN_BURSTS_PER_SECOND));
+        Math.min(REMOTE_BURST_FACTOR * MIN_BURST_BYTES, bytesPerSecond / MIN_BURSTS_PER_SECOND));
   }
 
   /**
@@ -128,30 +176,26 @@ public final class RecoveryThrottle {
         bytes,
         startedAt,
         now,
-        yieldsToClients(now),
+        healing,
+        clientLoad(now),
         Math.min(MAX_CHARGED_NANOS, (long) (1e9 * bytes / DISK_BYTES_PER_SECOND)));
   }
 
   /** Returns the pause after a step of coding or of rebuilding shards. */
   Duration pauseAfterCoding(long bytes, long startedAt, long now) {
-    return pause(
-        bytes,
-        startedAt,
-        now,
-        servedMonitor.isBusy(TimeUnit.NANOSECONDS.toMillis(now)),
-        MAX_CHARGED_NANOS);
+    return pause(bytes, startedAt, now, coding, load(servedMonitor, now), MAX_CHARGED_NANOS);
   }
 
   /** Applies only the rate limit, because the clients need the space that coding frees. */
   Duration pauseAfterUrgentCoding(long bytes, long startedAt, long now) {
-    return pause(bytes, startedAt, now, false, 0);
+    return pause(bytes, startedAt, now, coding, 0, 0);
   }
 
   private synchronized Duration pause(
-      long bytes, long startedAt, long now, boolean yields, long maxChargedNanos) {
+      long bytes, long startedAt, long now, TimeShare share, double load, long maxChargedNanos) {
     freeAt = (freeAt - startedAt > 0 ? freeAt : startedAt) + (long) (1e9 * bytes / bytesPerSecond);
     long worked = Math.min(now - startedAt, maxChargedNanos);
-    long forClients = yields ? worked * (100 - sharePercent) / sharePercent : 0;
+    long forClients = bytes == 0 ? 0 : share.charge(worked, load, now);
     return Duration.ofNanos(Math.max(forClients, freeAt - now));
   }
 }

@@ -20,7 +20,6 @@ import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.osd.coding.CodedDisk;
-import io.troupe.osd.coding.ShardBufferPool;
 import io.troupe.osd.coding.SlowOsdTracker;
 import io.troupe.osd.persistence.ObjectIndexPersistenceAdapter;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
@@ -68,9 +67,6 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdapter, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSetHost.class);
 
-  /** An OSD serves several sets, each with its own cache. */
-  private static final int CACHE_DIVISOR = 4;
-
   private static final int INLINE_BLOCKS = 4096;
 
   /** A limit per file, because the changes of a sync must fit into one proposal. */
@@ -103,8 +99,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private final VolumeReplicaSelector selector;
   private final PlacementEvaluator placement;
   private final LocalReplicaRegistry members;
-  private final RecoveryThrottle pace;
-  private final ShardBufferPool shardBuffers = new ShardBufferPool();
+  private final SharedSetResources shared;
   private final SlowOsdTracker slowOsds = new SlowOsdTracker(System::nanoTime);
 
   private final Map<Integer, ReplicationGroupHandle> groups = new ConcurrentHashMap<>();
@@ -160,10 +155,10 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     this.sharing = sharing;
     this.selector = selector;
     this.placement = placement;
-    this.pace = pace;
+    this.shared = new SharedSetResources(pace, served::size);
     this.members =
         new LocalReplicaRegistry(
-            directory, records, dirViewCache, settings, scrubber, sharing, pace);
+            directory, records, dirViewCache, settings, scrubber, sharing, shared);
   }
 
   /**
@@ -488,7 +483,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               new ObjectStore.Sizes(
                   segmentBytes,
                   settings.reserveBytes(),
-                  settings.blockMapCacheBytes() / CACHE_DIVISOR,
+                  settings.blockMapCacheBytes() / SharedSetResources.FULL_CACHES,
                   0,
                   INLINE_BLOCKS,
                   256),
@@ -499,8 +494,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               new SetCoder.Environment(
                   settings,
                   new StreamShardClient(set, peers, dirViewCache, entities, placement, slowOsds),
-                  shardBuffers,
-                  pace));
+                  shared));
       serving.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));
       serving.extendVersionsWhen(
           () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
@@ -574,6 +568,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   public void close() {
     handOver();
     members.close();
+    shared.scheduler.close();
     streams.close();
   }
 }

@@ -35,7 +35,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -93,7 +92,7 @@ final class ReplicaSetMaster {
   private final BiConsumer<FileId, ReplicaCommand.Local> entities;
 
   private final long servedSince = System.nanoTime();
-  private final CountDownLatch closing = new CountDownLatch(1);
+
   private final AtomicLong verifiedAt = new AtomicLong(servedSince - VERIFY_INTERVAL.toNanos());
 
   /** When the files were last counted. Used only by the thread that reports to the DIR. */
@@ -101,10 +100,11 @@ final class ReplicaSetMaster {
 
   private long steppedDownAt = servedSince - STEP_DOWN_INTERVAL.toNanos();
 
-  private final Thread monitorThread;
+  private final SharedSetResources shared;
+  private final MaintenanceScheduler.Loop monitorLoop;
   private long wokenAt = System.nanoTime();
 
-  /** When the leadership lapsed, or 0 while it is valid. Used only by the monitor thread. */
+  /** When the leadership lapsed, or 0 while it is valid. Used only by the monitor. */
   private long lapsedAt;
 
   /** Runs when another member takes over, unless this set was closed before. */
@@ -136,6 +136,7 @@ final class ReplicaSetMaster {
     this.set = set;
     this.group = group;
     this.onDeposed = onDeposed;
+    this.shared = coding.shared();
     this.entities = entities;
     this.leadership = GroupLeadershipTerm.inCurrentEpoch(group);
     this.masterToken =
@@ -145,7 +146,13 @@ final class ReplicaSetMaster {
     this.notes = new ReplicatedStoreSidecarFiles(member.watched(all, () -> false));
     ReplicatedDisk copied =
         new ReplicatedDisk(
-            member, replicaSetClient, notes, PAUSE, () -> !leadership.hasEnded(), onDiskFailure);
+            shared.flowControl,
+            member,
+            replicaSetClient,
+            notes,
+            PAUSE,
+            () -> !leadership.hasEnded(),
+            onDiskFailure);
     this.disk = copied;
     ObjectIndexRecordStore watched = copied.watched(all);
     this.coder =
@@ -165,8 +172,8 @@ final class ReplicaSetMaster {
     this.scrubber = scrubber;
     scrubber.add(store);
     coder.ifPresent(c -> c.start(store, sizes.segmentBytes(), leadership));
-    this.monitorThread =
-        Thread.ofPlatform().name("osd-set-" + set).daemon().start(this::runMonitor);
+    this.monitorLoop = shared.scheduler.loop(this::runMonitor, () -> {});
+    monitorLoop.wake();
   }
 
   /** Returns the {@link System#nanoTime} at which this node began to serve. */
@@ -182,7 +189,7 @@ final class ReplicaSetMaster {
     } else if (System.nanoTime() - lapsedAt > RENEWAL_TIMEOUT.toNanos()) {
       leadership.end(); // waiting requests must retry at the new master
     }
-    return closing.getCount() > 0 && !leadership.hasEnded();
+    return !leadership.hasEnded();
   }
 
   /** See {@link ObjectStore#extendVersionsWhen}. */
@@ -318,22 +325,18 @@ final class ReplicaSetMaster {
     return monitor.isComplete(member) && monitor.probe(member);
   }
 
-  private void runMonitor() {
-    Duration pause = Duration.ZERO;
-    try {
-      while (!closing.await(pause.toMillis(), TimeUnit.MILLISECONDS) && shouldContinue()) {
-        pause = STEP;
-        if (leadership.serves()) {
-          pause = step();
-          wake();
-        }
-      }
-      if (closing.getCount() > 0) {
-        onDeposed.run();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private Duration runMonitor() {
+    if (!shouldContinue() && !monitorLoop.isStopped()) {
+      monitorLoop.stop();
+      onDeposed.run();
     }
+    if (monitorLoop.isStopped() || !leadership.serves()) {
+      return STEP;
+    }
+    store.divideMemoryBy(shared.cacheDivisor());
+    Duration pause = step();
+    wake();
+    return pause;
   }
 
   private void wake() {
@@ -352,7 +355,7 @@ final class ReplicaSetMaster {
         monitor.reasonToStepDown().ifPresent(this::stepDown);
       }
       return monitor.healLegacyMembers().orElse(STEP);
-    } catch (RuntimeException | OutOfMemoryError e) { // without this thread no member heals
+    } catch (RuntimeException | OutOfMemoryError e) { // without the monitor no member heals
       LOG.error("set={} event=monitor-failed", set, e);
       return STEP;
     }
@@ -395,8 +398,8 @@ final class ReplicaSetMaster {
 
   /** Stops the monitor while the set keeps serving. Its current step may take a few seconds. */
   void stopMonitor() throws InterruptedException {
-    closing.countDown();
-    monitorThread.join(CLOSE_TIMEOUT);
+    monitorLoop.stop();
+    boolean unused = monitorLoop.awaitEnd(CLOSE_TIMEOUT);
   }
 
   /**
@@ -429,7 +432,7 @@ final class ReplicaSetMaster {
       store.stopOpening().forEach(f -> entities.accept(f, new ReplicaEntity.Passivate()));
       boolean isClean = store.close(CLOSE_TIMEOUT, leadership::end);
       LOG.info("set={} event=closed unbroken={}", set, isClean);
-      if (next.isPresent() && !monitorThread.isAlive()) {
+      if (next.isPresent() && monitorLoop.awaitEnd(Duration.ZERO)) {
         awaitComplete(next.get());
       }
     } catch (InterruptedException e) {

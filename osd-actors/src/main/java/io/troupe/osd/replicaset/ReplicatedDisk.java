@@ -21,10 +21,6 @@ import java.util.function.Consumer;
  * members, and is durable once a majority has synced it. Thread-safe.
  */
 public final class ReplicatedDisk implements SegmentDisk {
-  /** Enough for the writes in flight to two slow members and one healthy member, plus a resend. */
-  private static final int BUFFERS =
-      3 * ReplicationFlowControl.MAX_WRITES_IN_FLIGHT + UnsyncedBlockResender.WINDOW;
-
   /** Outlasts the backoff for an unresponsive member; see {@link StreamPeerSegmentClient}. */
   private static final int MAX_PAUSES = 12;
 
@@ -33,8 +29,7 @@ public final class ReplicatedDisk implements SegmentDisk {
   private final SegmentDisk local;
   private final PeerSegmentClient replicaSetClient;
   private final NoteStore noteStore;
-  private final ReplicationBufferPool replicationBufferPool = new ReplicationBufferPool(BUFFERS);
-  private final ReplicationFlowControl flowControl = new ReplicationFlowControl();
+  private final ReplicationFlowControl flowControl;
   private final LocalReplicaMaintainer member;
   private final ReplicaCompletenessTracker completeness;
   private final UnsyncedBlockResender resender;
@@ -63,6 +58,7 @@ public final class ReplicatedDisk implements SegmentDisk {
   /**
    * Creates the master's disk.
    *
+   * @param flowControl shared by all sets of the OSD
    * @param member holds the local replica
    * @param replicaSetClient reaches the other replicas
    * @param pause delay between attempts to reach a quorum
@@ -71,16 +67,18 @@ public final class ReplicatedDisk implements SegmentDisk {
    *     over
    */
   public ReplicatedDisk(
+      ReplicationFlowControl flowControl,
       LocalReplicaMaintainer member,
       PeerSegmentClient replicaSetClient,
       NoteStore noteStore,
       Duration pause,
       BooleanSupplier serves,
       Consumer<IOException> onDiskFailure) {
+    this.flowControl = flowControl;
     this.member = member;
     this.local = member.local();
     this.completeness = new ReplicaCompletenessTracker(member.id().node());
-    this.resender = new UnsyncedBlockResender(replicaSetClient, replicationBufferPool);
+    this.resender = new UnsyncedBlockResender(replicaSetClient, flowControl.buffers());
     this.replicaSetClient = replicaSetClient;
     this.noteStore = noteStore;
     this.pause = pause;
@@ -134,7 +132,7 @@ public final class ReplicatedDisk implements SegmentDisk {
   }
 
   ReplicationBufferPool buffers() {
-    return replicationBufferPool;
+    return flowControl.buffers();
   }
 
   ReplicationFlowControl flowControl() {

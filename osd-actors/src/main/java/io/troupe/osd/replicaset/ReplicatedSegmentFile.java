@@ -123,7 +123,10 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
       long offset, MemorySegment bytes, List<OutgoingWrite> messages) {
     if (coalescedWrite == null || !coalescedWrite.add(offset, bytes)) {
       seal(messages);
-      coalescedWrite = ReplicationWriteCoalescer.begin(disk.buffers(), offset, bytes).orElse(null);
+      if (!isClosed) { // nothing would return the buffer of a closed file
+        coalescedWrite =
+            ReplicationWriteCoalescer.begin(disk.buffers(), offset, bytes).orElse(null);
+      }
       if (coalescedWrite == null) {
         messages.add(
             message(

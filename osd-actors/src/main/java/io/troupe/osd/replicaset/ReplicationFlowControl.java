@@ -8,16 +8,25 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * Limits the writes in flight to each member. A slow member delays writers briefly; it is then
- * skipped, and catches up later. A member in another site delays them only if the quorum needs it,
- * or all writes would run at the speed of the link. Thread-safe.
+ * Limits the writes in flight to each member, over all sets of an OSD. A slow member delays writers
+ * briefly; it is then skipped, and catches up later. A member in another site delays them only if
+ * the quorum needs it, or all writes would run at the speed of the link. Thread-safe.
  */
-final class ReplicationFlowControl {
+public final class ReplicationFlowControl {
   static final int MAX_WRITES_IN_FLIGHT = 16;
+
+  /** With this many writes in flight to all members, each window shrinks to the minimum. */
+  static final int CONGESTED_WRITES = 6 * MAX_WRITES_IN_FLIGHT;
+
+  static final int MIN_WINDOW = 2;
+
+  /** Leaves buffers for the minimal windows, resends and coalesced writes. */
+  private static final int BUFFERS = 2 * CONGESTED_WRITES;
 
   /**
    * For a remote member that no sync waits for. Fills 600 Mbit/s at 50 ms; more would only queue in
@@ -36,7 +45,27 @@ final class ReplicationFlowControl {
     final Semaphore free = new Semaphore(MAX_WRITES_IN_FLIGHT);
     final AtomicLong bytes = new AtomicLong();
     volatile long backoffUntil = System.nanoTime();
+    private int withheld;
+
+    /** Keeps stalled members from taking all buffers, however many they are. */
+    synchronized void resize(boolean isCongested) {
+      if (isCongested) {
+        while (withheld < MAX_WRITES_IN_FLIGHT - MIN_WINDOW && free.tryAcquire()) {
+          withheld++;
+        }
+      } else if (withheld > 0) {
+        free.release(withheld);
+        withheld = 0;
+      }
+    }
+
+    synchronized int writesInFlight() {
+      return MAX_WRITES_IN_FLIGHT - withheld - free.availablePermits();
+    }
   }
+
+  private final ReplicationBufferPool buffers = new ReplicationBufferPool(BUFFERS);
+  private final AtomicInteger allWrites = new AtomicInteger();
 
   private final Map<NodeId, MemberWindow> windows = new ConcurrentHashMap<>();
 
@@ -57,6 +86,7 @@ final class ReplicationFlowControl {
     int votes = 1;
     for (PeerSegmentClient.Member m : members) {
       MemberWindow window = of(m.node());
+      window.resize(allWrites.get() >= CONGESTED_WRITES);
       boolean counts = m.isVoter() && m.isReachable();
       boolean isAwaited =
           !m.isRemote() || (counts && 2 * votes <= voters && !isLeftToHeal(m, members, hasMissed));
@@ -64,6 +94,7 @@ final class ReplicationFlowControl {
           ? acquire(window, m.isRemote() ? MAX_REMOTE_WAIT : MAX_WAIT)
           : window.bytes.get() < MAX_UNAWAITED_BYTES && window.free.tryAcquire()) {
         window.bytes.addAndGet(bytes);
+        allWrites.incrementAndGet();
         admitted.add(m.node());
         votes += counts ? 1 : 0;
       }
@@ -115,12 +146,18 @@ final class ReplicationFlowControl {
   }
 
   int writesInFlight(NodeId member) {
-    return MAX_WRITES_IN_FLIGHT - of(member).free.availablePermits();
+    return of(member).writesInFlight();
   }
 
   void release(NodeId member, long bytes) {
     MemberWindow window = of(member);
     window.bytes.addAndGet(-bytes);
+    allWrites.decrementAndGet();
     window.free.release();
+  }
+
+  /** The buffers for the admitted writes. */
+  ReplicationBufferPool buffers() {
+    return buffers;
   }
 }

@@ -10,7 +10,6 @@ import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.osd.coding.CodedDisk;
 import io.troupe.osd.coding.CodingSafetyRule;
 import io.troupe.osd.coding.ErasureCoder;
-import io.troupe.osd.coding.ShardBufferPool;
 import io.troupe.osd.coding.ShardClient;
 import io.troupe.osd.replica.OsdSettings;
 import io.troupe.osd.store.ObjectIndexRecordStore;
@@ -22,15 +21,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link ErasureCoder} of a set that this OSD serves, on a thread of its own, and
- * redirects reads to shards. Thread-safe.
+ * Runs the {@link ErasureCoder} of a set that this OSD serves, and redirects reads to shards.
+ * Thread-safe.
  */
 final class SetCoder {
   private static final Logger LOG = LoggerFactory.getLogger(SetCoder.class);
@@ -39,8 +36,7 @@ final class SetCoder {
   private static final long WARN_NANOS = Duration.ofMinutes(10).toNanos();
 
   /** What the coders of all sets of an OSD share, and the client of one set. */
-  record Environment(
-      OsdSettings settings, ShardClient client, ShardBufferPool pool, RecoveryThrottle pace) {}
+  record Environment(OsdSettings settings, ShardClient client, SharedSetResources shared) {}
 
   private final int set;
   private final ErasureCode code;
@@ -48,9 +44,9 @@ final class SetCoder {
   private final ObjectIndexRecordStore records;
   private final CodedDisk disk;
 
-  /** A permit ends the current pause. */
-  private final Semaphore wakeups = new Semaphore(0);
+  private final Runnable slotOwner = this::wake;
 
+  private volatile Optional<MaintenanceScheduler.Loop> loop = Optional.empty();
   private volatile boolean isStopped;
   private volatile Optional<ErasureCoder> coder = Optional.empty();
   private long warnedAt = System.nanoTime() - WARN_NANOS;
@@ -70,7 +66,7 @@ final class SetCoder {
             replicated,
             records,
             environment.client(),
-            environment.pool(),
+            environment.shared().shardBuffers,
             EnumSet.allOf(CodingSafetyRule.class));
   }
 
@@ -90,24 +86,46 @@ final class SetCoder {
             records,
             store.allocations());
     coder = Optional.of(started);
-    Thread.ofPlatform().name("osd-code-" + set).daemon().start(() -> work(started, leadership));
+    loop =
+        Optional.of(
+            environment
+                .shared()
+                .scheduler
+                .loop(() -> work(started, leadership), () -> releaseSlot(started)));
+    wake();
   }
 
   /** Does not wait for the current step. Its commit is refused once another member serves. */
   void stop() {
     isStopped = true;
-    wakeups.release();
+    loop.ifPresent(MaintenanceScheduler.Loop::stop);
   }
 
-  private void work(ErasureCoder started, GroupLeadershipTerm leadership) {
-    try {
-      while (!isStopped && !leadership.hasEnded()) {
-        Duration pause = leadership.serves() ? step(started, leadership) : NOT_SERVING;
-        boolean unused = wakeups.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void wake() {
+    loop.ifPresent(MaintenanceScheduler.Loop::wake);
+  }
+
+  private Duration work(ErasureCoder started, GroupLeadershipTerm leadership) {
+    if (leadership.hasEnded()) {
+      stop();
     }
+    if (!leadership.serves()) {
+      return NOT_SERVING;
+    }
+    WorkSlots slots = environment.shared().coding;
+    if (started.hasJob() && !slots.tryAcquire(slotOwner, System.nanoTime())) {
+      return WorkSlots.RETRY;
+    }
+    Duration pause = step(started, leadership);
+    if (!started.hasJob() && (slots.isContended() || !started.hasBuffers())) {
+      releaseSlot(started);
+    }
+    return pause;
+  }
+
+  private void releaseSlot(ErasureCoder started) {
+    started.releaseBuffers();
+    environment.shared().coding.release(slotOwner, System.nanoTime());
   }
 
   private Duration step(ErasureCoder started, GroupLeadershipTerm leadership) {
@@ -119,13 +137,17 @@ final class SetCoder {
       Duration throttled =
           started.isShortOfSpace()
               ? environment
-                  .pace()
+                  .shared()
+                  .pace
                   .pauseAfterUrgentCoding(step.bytes(), startedAt, System.nanoTime())
-              : environment.pace().pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
+              : environment
+                  .shared()
+                  .pace
+                  .pauseAfterCoding(step.bytes(), startedAt, System.nanoTime());
       return step.bytes() == 0 ? step.pause() : throttled;
     } catch (IOException
         | RuntimeException
-        | OutOfMemoryError e) { // without this thread no shard is rebuilt
+        | OutOfMemoryError e) { // without the coder no shard is rebuilt
       if (!isStopped && leadership.serves() && startedAt - warnedAt >= WARN_NANOS) {
         warnedAt = startedAt;
         LOG.warn("set={} event=coding-failed cause=\"{}\"", set, e.toString());
@@ -137,7 +159,7 @@ final class SetCoder {
   /** Answers a {@link ReplicaCommand.Coding}. */
   Result<CodingStatus> request(int codeBelow) {
     if (coder.map(c -> c.codeBelow(codeBelow)).orElse(false)) {
-      wakeups.release();
+      wake();
     }
     return published(ErasureCoder::status);
   }

@@ -127,13 +127,22 @@ public final class BackgroundDataScrubber implements AutoCloseable {
     }
   }
 
-  private Duration step() {
+  private Duration step() throws InterruptedException {
     Duration pause = ScrubScheduler.MAX_PAUSE;
     boolean isBusy = diskActivityMonitor.isBusy(clock.millis());
     for (ReplicaRepairContext copy : List.copyOf(scrubs.keySet())) {
       ReplicaScrubTask scrub = scrubs.get(copy);
       if (scrub != null) {
+        long before = readBytes.get();
+        long startedAt = System.nanoTime();
         pause = shorter(pause, step(copy, scrub, isBusy));
+        // The speed limit holds for all copies together.
+        Duration atLimit =
+            Duration.ofMillis(
+                (readBytes.get() - before) * 1000 / ScrubScheduler.MAX_BYTES_PER_SECOND);
+        if (pause(atLimit.minusNanos(System.nanoTime() - startedAt))) {
+          break;
+        }
       }
     }
     return pause;

@@ -24,7 +24,7 @@ final class BlockMapCache {
 
   private record Entry(BlockMap map, long bytes) {}
 
-  private final long maxBytes;
+  private long maxBytes;
   private final LinkedHashMap<Key, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<FileId, Set<Long>> objects = new HashMap<>();
   private long bytes;
@@ -47,6 +47,15 @@ final class BlockMapCache {
     entries.put(new Key(file, object), added);
     objects.computeIfAbsent(file, f -> new HashSet<>()).add(object);
     bytes += added.bytes();
+    evict();
+  }
+
+  synchronized void resize(long newMaxBytes) {
+    maxBytes = newMaxBytes;
+    evict();
+  }
+
+  private void evict() {
     while (bytes > maxBytes) {
       Map.Entry<Key, Entry> eldest = Objects.requireNonNull(entries.pollFirstEntry());
       onRemoved(eldest.getKey(), eldest.getValue());

@@ -13,7 +13,7 @@ public final class DiskActivityMonitor {
   private final LongSupplier operations;
   private long sampledAt;
   private long operationsBefore;
-  private boolean busy;
+  private long perSecond;
 
   /**
    * Creates the monitor of an unused disk.
@@ -26,14 +26,19 @@ public final class DiskActivityMonitor {
   }
 
   /** Whether the disk was busy in the last second, or since the last sample if that is older. */
-  public synchronized boolean isBusy(long nowMillis) {
+  public boolean isBusy(long nowMillis) {
+    return operationsPerSecond(nowMillis) > 0;
+  }
+
+  /** The rate in the period of {@link #isBusy}; 0 if the disk was not busy. */
+  public synchronized long operationsPerSecond(long nowMillis) {
     long millis = nowMillis - sampledAt;
     if (millis < 0 || millis >= SAMPLE_MILLIS) {
       long all = operations.getAsLong();
-      busy = (all - operationsBefore) * 1000 >= BUSY_PER_SECOND * Math.abs(millis);
+      perSecond = (all - operationsBefore) * 1000 / Math.abs(millis);
       operationsBefore = all;
       sampledAt = nowMillis;
     }
-    return busy;
+    return perSecond >= BUSY_PER_SECOND ? perSecond : 0;
   }
 }

@@ -45,7 +45,7 @@ final class InlineDataPolicy {
 
   /** Bounds the memory of all files of a store: unsynced inline blocks, and staged blocks. */
   static final class Budget {
-    private final int maxBlocks;
+    private volatile int maxBlocks;
     private final AtomicLong held = new AtomicLong();
     private final AtomicLong staged = new AtomicLong();
     private volatile Supplier<Limits> limits = () -> Limits.WITHOUT_STAGING;
@@ -65,6 +65,11 @@ final class InlineDataPolicy {
     /** Checks without reserving, so each concurrent thread may exceed the budget by one write. */
     boolean hasCapacityFor(int blocks) {
       return held.get() + blocks <= maxBlocks;
+    }
+
+    /** Blocks above a lower limit stay until they are committed. */
+    void resize(int newMaxBlocks) {
+      maxBlocks = newMaxBlocks;
     }
 
     long held() {

@@ -23,8 +23,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
@@ -44,6 +45,9 @@ public final class ObjectStore implements AutoCloseable {
   static final Duration TOMBSTONE_RETENTION = Duration.ofDays(3);
 
   private static final int MAX_LOSSES_REMEMBERED = 65_536;
+
+  /** An OSD serves dozens of stores, so an idle one keeps no thread. */
+  private static final int IDLE_THREAD_SECONDS = 3;
 
   private final OsdId osd;
   private final Sizes sizes;
@@ -296,7 +300,16 @@ public final class ObjectStore implements AutoCloseable {
   }
 
   private static ExecutorService thread(String name) {
-    return Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).daemon().factory());
+    ThreadPoolExecutor serial =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            IDLE_THREAD_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Thread.ofPlatform().name(name).daemon().factory());
+    serial.allowCoreThreadTimeOut(true);
+    return serial;
   }
 
   ReplicaRepairContext copy() {
@@ -513,6 +526,12 @@ public final class ObjectStore implements AutoCloseable {
 
   ObjectIndexLossHistory losses() {
     return indexLossHistory;
+  }
+
+  /** Limits the cache and the inline blocks to a part of their {@link Sizes}. */
+  public void divideMemoryBy(int divisor) {
+    blockMaps.resize(sizes.blockMapCacheBytes() / divisor);
+    inlineBudget.resize(sizes.inlineBlocks() / divisor);
   }
 
   BlockMapCache blockMaps() {

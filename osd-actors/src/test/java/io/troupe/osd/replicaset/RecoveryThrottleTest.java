@@ -30,7 +30,7 @@ final class RecoveryThrottleTest {
     RecoveryThrottle pace = pace(1024, 25);
     uses.set(100);
 
-    assertThat(pace.burstBytes(SECOND)).isEqualTo(RecoveryThrottle.BUSY_BURST_BYTES);
+    assertThat(pace.burstBytes(SECOND)).isEqualTo(RecoveryThrottle.MIN_BURST_BYTES);
     assertThat(pace.pauseAfter(2 * MIB, SECOND, SECOND + 10 * MILLI)).hasMillis(30);
     assertThat(pace.burstBytes(2 * SECOND)).isEqualTo(RecoveryThrottle.IDLE_BURST_BYTES);
   }
@@ -79,5 +79,31 @@ final class RecoveryThrottleTest {
     served.set(100);
     assertThat(pace.pauseAfterCoding(2 * MIB, 3 * SECOND, 3 * SECOND + 10 * MILLI)).hasMillis(30);
     assertThat(pace.pauseAfterUrgentCoding(MIB, 3 * SECOND, 3 * SECOND + 50 * MILLI)).isZero();
+  }
+
+  @Test
+  void burstsUnderLoadLastAFifthOfASecond() {
+    RecoveryThrottle pace = pace(1024, 25);
+    uses.set(100);
+
+    assertThat(pace.pauseAfter(2 * MIB, SECOND, SECOND + 20 * MILLI)).hasMillis(60);
+
+    assertThat(pace.burstBytes(SECOND + 80 * MILLI)).isEqualTo(20 * MIB);
+  }
+
+  @Test
+  void lightLoadCostsLittleTime() {
+    uses.set(8);
+
+    assertThat(pace(1024, 25).pauseAfter(MIB, 800 * MILLI, SECOND).toMillis()).isEqualTo(46);
+  }
+
+  @Test
+  void allSetsShareTheTime() {
+    RecoveryThrottle pace = pace(1024, 25);
+    uses.set(100);
+
+    assertThat(pace.pauseAfter(MIB, SECOND, SECOND + 100 * MILLI)).hasMillis(300);
+    assertThat(pace.pauseAfter(MIB, SECOND, SECOND + 100 * MILLI)).hasMillis(700);
   }
 }

@@ -55,6 +55,7 @@ class ReplicatedDiskTest {
   void open() throws IOException {
     disk =
         new ReplicatedDisk(
+            new ReplicationFlowControl(),
             member(DirectorySegmentDisk.in(directory)),
             fakeMembers,
             new EmptyNoteStore(),
@@ -333,7 +334,13 @@ class ReplicatedDiskTest {
     SimSegmentDisk own = new SimSegmentDisk(1);
     disk =
         new ReplicatedDisk(
-            member(own), fakeMembers, new EmptyNoteStore(), Duration.ZERO, () -> true, faults::add);
+            new ReplicationFlowControl(),
+            member(own),
+            fakeMembers,
+            new EmptyNoteStore(),
+            Duration.ZERO,
+            () -> true,
+            faults::add);
     disk.create(1).write(0, ByteBuffer.wrap(new byte[BLOCK]));
     own.inject(SimSegmentDisk.Fault.IO_ERROR, 0);
 

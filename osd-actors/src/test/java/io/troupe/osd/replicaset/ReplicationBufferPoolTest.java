@@ -3,8 +3,11 @@ package io.troupe.osd.replicaset;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.id.NodeId;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -44,5 +47,30 @@ final class ReplicationBufferPoolTest {
 
     assertThat(ReplicationWriteCoalescer.begin(replicationBufferPool, 0, block)).isEmpty();
     replicationBufferPool.copy(block, 1).release();
+  }
+
+  @Test
+  void stalledMembersLeaveBuffersForAHealthyOne() {
+    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    int stalled = 20;
+    int writes = 0;
+
+    for (int i = 0; i < stalled; i++) {
+      while (admits(flowControl, i)) {
+        writes++;
+      }
+    }
+
+    assertThat(writes)
+        .isLessThan(
+            ReplicationFlowControl.CONGESTED_WRITES + stalled * ReplicationFlowControl.MIN_WINDOW);
+    assertThat(admits(flowControl, stalled)).isTrue();
+  }
+
+  /** The member is a remote learner, for which no write waits. */
+  private static boolean admits(ReplicationFlowControl flowControl, int node) {
+    var member =
+        new PeerSegmentClient.Member(new NodeId(new UUID(1, node)), false, true, true, false, true);
+    return !flowControl.admit(List.of(member), 1, _ -> false).isEmpty();
   }
 }

@@ -16,6 +16,7 @@ import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.osd.replicaset.PeerSegmentClient;
 import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicatedDisk;
+import io.troupe.osd.replicaset.ReplicationFlowControl;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -104,6 +105,7 @@ final class ReplicaSetRecoveryTest {
     nodes[A].lead(records);
     ReplicatedDisk disk =
         new ReplicatedDisk(
+            new ReplicationFlowControl(),
             nodes[A].member,
             new Links(A),
             new ReplicatedDisk.NoteStore() {

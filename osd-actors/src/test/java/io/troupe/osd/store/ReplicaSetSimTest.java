@@ -19,6 +19,7 @@ import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicaStatusReport;
 import io.troupe.osd.replicaset.ReplicaWatermark;
 import io.troupe.osd.replicaset.ReplicatedDisk;
+import io.troupe.osd.replicaset.ReplicationFlowControl;
 import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.transport.ReadRedirect;
 import java.io.IOException;
@@ -730,6 +731,7 @@ class ReplicaSetSimTest {
       int leadership = ++leaderships;
       disk =
           new ReplicatedDisk(
+              new ReplicationFlowControl(),
               nodes[next].member,
               new Links(next),
               notes(),

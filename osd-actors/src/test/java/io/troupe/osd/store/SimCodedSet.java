@@ -17,6 +17,7 @@ import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.replicaset.LocalReplicaMaintainer;
 import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicatedDisk;
+import io.troupe.osd.replicaset.ReplicationFlowControl;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,6 +116,7 @@ final class SimCodedSet {
               () -> serves() ? records : node.member.index, (batch, durability) -> commit(batch));
       ReplicatedDisk replicated =
           new ReplicatedDisk(
+              new ReplicationFlowControl(),
               node.member.member,
               new Links(node),
               new Notes(),

@@ -4,6 +4,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.osd.replicaset.ReplicaSetHealingCoordinator;
 import io.troupe.osd.replicaset.ReplicatedDisk;
+import io.troupe.osd.replicaset.ReplicationFlowControl;
 import io.troupe.osd.store.SimReplicaSetMachines.Machine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -121,6 +122,7 @@ public final class SimReplicaSet implements SimOsdStorage {
     master.process.lead(records);
     ReplicatedDisk disk =
         new ReplicatedDisk(
+            new ReplicationFlowControl(),
             master.process.member,
             members.linksOf(master.node),
             new Notes(),
