@@ -479,4 +479,16 @@ final class LsmEngine implements AutoCloseable {
   void stopMerging() {
     core.close();
   }
+
+  boolean setCacheOnly(boolean isOn) {
+    return core.tables().setCacheOnly(isOn);
+  }
+
+  long tableBytes(Index index, KeyRange range) {
+    return core.views().current().version().levels(index.id()).stream()
+        .flatMap(List::stream)
+        .filter(table -> range.contains(table.smallest()) && range.contains(table.largest()))
+        .mapToLong(SstableMetadata::bytes)
+        .sum();
+  }
 }

@@ -96,8 +96,8 @@ public final class Store implements Reader, AutoCloseable {
         StoreOptions.small());
   }
 
-  /** Opens the store on a disk. */
-  static Store open(Disk disk, StoreOptions options) throws IOException {
+  /** Opens a store on any implementation of a disk, such as one that injects delays. */
+  public static Store open(Disk disk, StoreOptions options) throws IOException {
     var store = new Store(disk, options);
     store.inserter.start();
     store.commits.start();
@@ -227,6 +227,24 @@ public final class Store implements Reader, AutoCloseable {
   /** Pins the newest committed state. Costs nothing to make. */
   public Snapshot snapshot() {
     return engine.snapshot();
+  }
+
+  /**
+   * Sets whether the calling thread's reads are limited to memory, including the kernel's page
+   * cache. A read that needs the disk then throws {@link io.troupe.lsm.disk.NotCachedException},
+   * after which its cursor can only be closed. The thread must not commit in this mode.
+   *
+   * @return the previous setting, which the caller restores
+   */
+  public boolean setCacheOnly(boolean isOn) {
+    return engine.setCacheOnly(isOn);
+  }
+
+  /**
+   * Estimates a range's size, without I/O, as that of the table files that lie wholly within it.
+   */
+  public long tableBytes(Index index, KeyRange range) {
+    return engine.tableBytes(index, range);
   }
 
   /**

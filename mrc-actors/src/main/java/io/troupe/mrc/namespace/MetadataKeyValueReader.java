@@ -1,6 +1,7 @@
 package io.troupe.mrc.namespace;
 
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /** Records by key, in unsigned byte order. */
 public interface MetadataKeyValueReader {
@@ -12,6 +13,14 @@ public interface MetadataKeyValueReader {
   /** Returns a snapshot for several reads, between which commits could otherwise become visible. */
   default View view() {
     return new View(this, () -> {});
+  }
+
+  /**
+   * Returns a reader that, while the condition holds, throws {@link RecordCacheMiss} instead of
+   * waiting for the disk.
+   */
+  default MetadataKeyValueReader failingOnMiss(BooleanSupplier isOn) {
+    return this;
   }
 
   /** A snapshot, which must be closed. */

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * A partition's committed records in the node's store. Transaction locks are also cached in memory:
@@ -113,6 +114,11 @@ public final class LsmMetadataReader implements MetadataKeyValueReader {
             .ifPresentOrElse(v -> known.put(change.key(), v), () -> known.remove(change.key()));
       }
     }
+  }
+
+  @Override
+  public MetadataKeyValueReader failingOnMiss(BooleanSupplier isOn) {
+    return reader instanceof Store store ? new CachedMetadataReader(store, this, this, isOn) : this;
   }
 
   private Index index(MetadataTableId table) {

@@ -29,6 +29,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /**
@@ -128,6 +129,15 @@ record ActorBackedPartitionServices(
         .volume(partition.volume())
         .filter(v -> v.partition(number).isEmpty())
         .isPresent();
+  }
+
+  @Override
+  public void load(Runnable read, Consumer<Boolean> then) {
+    var pool = DispatcherSelector.fromConfig("troupe.dispatchers.metadata-reads");
+    context.pipeToSelf(
+        CompletableFuture.runAsync(read, context.getSystem().dispatchers().lookup(pool))
+            .thenApply(none -> true),
+        (done, failure) -> new ScheduledAction(() -> then.accept(failure == null)));
   }
 
   @Override

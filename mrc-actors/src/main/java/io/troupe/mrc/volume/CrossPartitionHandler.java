@@ -14,6 +14,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
+import io.troupe.mrc.namespace.RecordCacheMiss;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.read.DirectoryEntryResolver;
@@ -103,9 +104,9 @@ final class CrossPartitionHandler implements LocalTransactionServices {
    *
    * @param original the command as received, for a retry
    */
-  void lookup(VolumeCommand.Lookup c, VolumeCommand.Asked original) {
+  void lookup(NamespaceReader cached, VolumeCommand.Lookup c, VolumeCommand.Asked original) {
     directoryEntryResolver.lookup(
-        namespace,
+        cached,
         c,
         found -> blockIfLocked(c, () -> retry.accept(original), requestedMillis(), found));
   }
@@ -115,22 +116,32 @@ final class CrossPartitionHandler implements LocalTransactionServices {
    *
    * @param admission receives the local page and the action that sends the reply
    */
-  void readDirectory(VolumeCommand.ReadDirectory c, BiConsumer<DirectoryPage, Runnable> admission) {
-    readDirectory(c, namespace.transactionsWithin(c.inode()), admission);
+  void readDirectory(
+      NamespaceReader cached,
+      VolumeCommand.ReadDirectory c,
+      BiConsumer<DirectoryPage, Runnable> admission) {
+    try {
+      readDirectory(cached, c, namespace.transactionsWithin(c.inode()), admission);
+    } catch (RecordCacheMiss first) {
+      // Each entry's inode may miss too, so load the whole page at once.
+      throw new RecordCacheMiss(
+          () -> namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), Set.of()));
+    }
   }
 
   /** Waits only for the transactions that were open on arrival, since new ones may keep coming. */
   private void readDirectory(
+      NamespaceReader reader,
       VolumeCommand.ReadDirectory c,
       Set<TransactionId> open,
       BiConsumer<DirectoryPage, Runnable> admission) {
     Result<DirectoryPage> found =
-        namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), open);
+        reader.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), open);
     if (found instanceof Result.Ok<DirectoryPage>(DirectoryPage page)) {
       admission.accept(
           page, () -> directoryEntryResolver.readDirectory(found, c.replyTo(), none -> false));
     } else if (!blockIfLocked(
-        c, () -> readDirectory(c, open, admission), requestedMillis(), found)) {
+        c, () -> readDirectory(namespace, c, open, admission), requestedMillis(), found)) {
       c.replyTo().tell(found);
     }
   }

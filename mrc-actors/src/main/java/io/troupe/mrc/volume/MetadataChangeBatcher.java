@@ -13,7 +13,6 @@ import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.namespace.ExplicitMtimeTracker;
-import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
@@ -96,7 +95,7 @@ final class MetadataChangeBatcher {
 
   private final PartitionId partition;
   private final MrcSettings settings;
-  private final MetadataKeyValueReader records;
+  private final CacheMissLoader loader;
   private final FilePlacement placement;
   private final DirectoryPlacement directories;
   private final PartitionLeadership leadership;
@@ -147,7 +146,7 @@ final class MetadataChangeBatcher {
   MetadataChangeBatcher(
       PartitionId partition,
       MrcSettings settings,
-      MetadataKeyValueReader records,
+      CacheMissLoader loader,
       FilePlacement placement,
       DirectoryPlacement directories,
       PartitionLeadership leadership,
@@ -160,7 +159,7 @@ final class MetadataChangeBatcher {
       CommitSink commitSink) {
     this.partition = partition;
     this.settings = settings;
-    this.records = records;
+    this.loader = loader;
     this.placement = placement;
     this.directories = directories;
     this.leadership = leadership;
@@ -328,7 +327,7 @@ final class MetadataChangeBatcher {
       }
       Instant now = clock.instant();
       DiskSpaceStatus diskSpace = commitSink.diskSpace();
-      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(records);
+      UncommittedRecordOverlay overlay = new UncommittedRecordOverlay(loader.records());
 
       NamespaceWriter change =
           new NamespaceWriter(
@@ -370,6 +369,7 @@ final class MetadataChangeBatcher {
                   diskSpace,
                   delegationTable,
                   quotaSource,
+                  loader,
                   this::guarded,
                   () -> resume(operation));
           if (answer.isEmpty()) {
@@ -434,7 +434,10 @@ final class MetadataChangeBatcher {
     guarded(() -> batchAnswers.addFirst(delegationTable.claims().save(change::recordClaims)));
   }
 
-  /** Requeues a change after an exclusive holder has flushed, or a quota request has ended. */
+  /**
+   * Requeues a change after an exclusive holder has flushed, or a quota request or a load has
+   * ended.
+   */
   private void resume(QueuedMetadataChange<?> operation) {
     pending.add(operation);
     next();

@@ -24,6 +24,7 @@ import io.troupe.mrc.journal.BatchSyncPolicy;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.PartitionMetadataReader;
+import io.troupe.mrc.namespace.RecordCacheMiss;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import io.troupe.mrc.namespace.SnapshotRecords;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -47,6 +48,11 @@ import java.util.function.LongPredicate;
 final class MetadataPartitionServer {
   private final PartitionId partition;
   private final NamespaceReader namespace;
+  private final CacheMissLoader loader;
+
+  /** For the reads of a request that can still start again, see {@link CacheMissLoader#records}. */
+  private final NamespaceReader cached;
+
   private final FilePlacement placement;
   private final Clock clock;
   private final PartitionServerIncarnation incarnation;
@@ -94,6 +100,8 @@ final class MetadataPartitionServer {
     this.placement = placement;
     this.clock = clock;
     this.namespace = new NamespaceReader(partition, records);
+    this.loader = new CacheMissLoader(records, context::load);
+    this.cached = new NamespaceReader(partition, loader.records());
     this.incarnation = incarnation;
     this.leadership = leadership;
     this.corruptRecordReporter = new CorruptRecordReporter(partition);
@@ -177,7 +185,8 @@ final class MetadataPartitionServer {
         new MetadataChangeBatcher(
             partition,
             settings,
-            records,
+            // A batch may be built in the middle of a read, and must not abort that.
+            new CacheMissLoader(records, context::load),
             placement,
             directories,
             leadership,
@@ -192,7 +201,7 @@ final class MetadataPartitionServer {
         new PartitionSnapshotService(
             partition,
             directories.partitions(),
-            records,
+            loader.records(),
             new PartitionFreeze.Parts(
                 namespace,
                 new SnapshotRecords(partition, records),
@@ -278,25 +287,25 @@ final class MetadataPartitionServer {
 
   /** Handles a request. A reply follows eventually, unless another node takes over first. */
   void handle(VolumeCommand.Asked command) {
-    handle(command, () -> dispatch(command));
+    handle(command, 0, () -> dispatch(command));
   }
 
-  private void handle(VolumeCommand.Asked command, Runnable answer) {
+  private void handle(VolumeCommand.Asked command, int misses, Runnable answer) {
     if (!leadership.mayRead()) {
       refuse(command);
     } else if (changeBatcher.isRecovered()) {
-      answer(command, answer);
+      answer(command, misses, answer);
     } else {
       changeBatcher.whenRecovered(
-          () -> answerIfStillMaster(command, answer),
+          () -> answerIfStillMaster(command, misses, answer),
           Optional.of(why -> command.refuse(Errno.EAGAIN, why)));
     }
   }
 
   /** Rechecks mastership, which may have moved while the request waited. */
-  private void answerIfStillMaster(VolumeCommand.Asked command, Runnable answer) {
+  private void answerIfStillMaster(VolumeCommand.Asked command, int misses, Runnable answer) {
     if (leadership.mayRead()) {
-      answer(command, answer);
+      answer(command, misses, answer);
     } else {
       refuse(command);
     }
@@ -307,15 +316,20 @@ final class MetadataPartitionServer {
   }
 
   private void answer(VolumeCommand.Asked command) {
-    answer(command, () -> dispatch(command));
+    answer(command, 0, () -> dispatch(command));
   }
 
-  private void answer(VolumeCommand.Asked command, Runnable answer) {
+  private void answer(VolumeCommand.Asked command, int misses, Runnable answer) {
+    boolean outer = loader.begin(misses);
     try {
       answer.run();
+    } catch (RecordCacheMiss miss) {
+      loader.load(miss, misses, more -> handle(command, more, answer));
     } catch (StoreException e) {
       String why = corruptRecordReporter.report(e);
       command.refuse(leadership.requestHandover() ? Errno.EAGAIN : Errno.EIO, why);
+    } finally {
+      loader.end(outer);
     }
   }
 
@@ -333,11 +347,10 @@ final class MetadataPartitionServer {
         delegationHandler.renew(c);
       }
       case VolumeCommand.EndTerm c -> delegationHandler.end(c);
-      case VolumeCommand.Claim c -> writeBackRequestHandler.claim(c);
+      case VolumeCommand.Claim c -> writeBackRequestHandler.claim(cached, c);
       case VolumeCommand.Reserve c -> writeBackRequestHandler.reserve(c);
       case VolumeCommand.HandOver c -> change(replayBacklog(c, Optional.empty()));
-      case VolumeCommand.ListLostAndFound c ->
-          c.replyTo().tell(Result.ok(namespace.lostAndFound()));
+      case VolumeCommand.ListLostAndFound c -> c.replyTo().tell(Result.ok(cached.lostAndFound()));
       case VolumeCommand.Watch c -> watchers.watch(c);
       case VolumeCommand.Enclose c ->
           change(
@@ -424,14 +437,14 @@ final class MetadataPartitionServer {
                                               !partitionOpenFileTracker.mayDelete(c.inode())))))
                   .synced());
       case VolumeCommand.FindFiles c ->
-          c.replyTo().tell(Result.ok(namespace.filesAt(c.osd(), c.afterInode())));
+          c.replyTo().tell(Result.ok(cached.filesAt(c.osd(), c.afterInode())));
       case VolumeCommand.FindLinks c ->
           c.replyTo()
               .tell(
                   Result.ok(
-                      namespace.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
+                      cached.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
       case VolumeCommand.FindName c ->
-          c.replyTo().tell(Result.ok(namespace.nameOf(c.inode(), c.directory(), c.cookie())));
+          c.replyTo().tell(Result.ok(cached.nameOf(c.inode(), c.directory(), c.cookie())));
       case VolumeCommand.ReleaseOrphan c ->
           c.refuse(Errno.EOPNOTSUPP, "only the Volume counts opens");
       case VolumeCommand.Destroy c ->
@@ -448,32 +461,33 @@ final class MetadataPartitionServer {
   private void read(long reader, VolumeCommand.Read read, VolumeCommand.Asked original) {
     if (read instanceof VolumeCommand.ReadDirectory c) {
       list(reader, c, false);
-    } else if (delegationHandler.admits(reader, read, () -> handle(original))) {
+    } else if (delegationHandler.admits(cached, reader, read, () -> handle(original))) {
       if (read instanceof VolumeCommand.Lookup c) {
-        crossPartitionHandler.lookup(c, original);
+        crossPartitionHandler.lookup(cached, c, original);
       } else if (read instanceof VolumeCommand.Describe c && reader != 0) {
         boolean isSoleOpener =
             partitionOpenFileTracker.hasNoOtherOpener(
                 c.inode(), delegationHandler.delegations().session(reader));
-        c.replyTo().tell(namespace.describe(c.inode()).map(d -> d.withNoOtherOpener(isSoleOpener)));
+        c.replyTo().tell(cached.describe(c.inode()).map(d -> d.withNoOtherOpener(isSoleOpener)));
       } else if (read instanceof VolumeCommand.GetProtection c) {
-        Result<InodePermissions> found = namespace.protection(c.inode(), c.name());
+        Result<InodePermissions> found = cached.protection(c.inode(), c.name());
         c.replyTo().tell(found);
         if (found instanceof Result.Ok<InodePermissions>(InodePermissions p) && p.lacksParent()) {
           parents.start();
         }
       } else {
-        MetadataReadDispatcher.answer(read, namespace, placement::scope);
+        MetadataReadDispatcher.answer(read, cached, placement::scope);
       }
     }
   }
 
   private void list(long reader, VolumeCommand.ReadDirectory c, boolean hasWaited) {
-    Runnable retry = () -> handle(c, () -> list(reader, c, true));
+    Runnable retry = () -> handle(c, 0, () -> list(reader, c, true));
     if (!delegationHandler
         .delegations()
-        .blocks(reader, c.inode(), () -> handle(c, () -> list(reader, c, hasWaited)))) {
+        .blocks(reader, c.inode(), () -> handle(c, 0, () -> list(reader, c, hasWaited)))) {
       crossPartitionHandler.readDirectory(
+          cached,
           c,
           (page, answer) ->
               delegationHandler.admitListing(reader, c.inode(), page, hasWaited, retry, answer));
@@ -486,8 +500,11 @@ final class MetadataPartitionServer {
       VolumeCommand.Asked original) {
     long reader = attempt.map(RequestAttemptContext::holder).orElse(0L);
     if (delegationHandler.admits(
-        reader, new VolumeCommand.Describe(c.inode(), c.replyTo()), () -> handle(original))) {
-      partitionOpenFileTracker.open(c, attempt);
+        cached,
+        reader,
+        new VolumeCommand.Describe(c.inode(), c.replyTo()),
+        () -> handle(original))) {
+      partitionOpenFileTracker.open(cached, c, attempt);
     }
   }
 
@@ -499,7 +516,7 @@ final class MetadataPartitionServer {
   }
 
   private void openAll(VolumeCommand.OpenFiles c, Optional<OperationId> id) {
-    c.replyTo().tell(partitionOpenFileTracker.openAll(c, id, sizes::isRunning));
+    c.replyTo().tell(partitionOpenFileTracker.openAll(cached, c, id, sizes::isRunning));
   }
 
   /** Delays a migration until the size is known, since only the source OSD has the synced end. */

@@ -77,12 +77,12 @@ final class MetadataWriteBackHandler {
     return diskSpace.get() == DiskSpaceStatus.THERE;
   }
 
-  void claim(VolumeCommand.Claim c) {
+  void claim(NamespaceReader cached, VolumeCommand.Claim c) {
     int defaultCode = placement.defaultCode();
     List<Long> possible =
         c.inodes().stream()
             .limit(allowsWriteBack() ? VolumeCommand.MAX_CLAIMED : 0)
-            .filter(inode -> namespace.supportsWriteBack(inode, directories, defaultCode))
+            .filter(inode -> cached.supportsWriteBack(inode, directories, defaultCode))
             .toList();
     List<Attributes> grantedInodes =
         delegations.claim(c.holder(), c.number(), possible).stream()

@@ -184,11 +184,11 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
   }
 
   /** See {@link DelegationTable#admits}. A listing exposes more keys, see {@link #admitListing}. */
-  boolean admits(long reader, VolumeCommand.Read read, Runnable retry) {
+  boolean admits(NamespaceReader cached, long reader, VolumeCommand.Read read, Runnable retry) {
     if (read instanceof VolumeCommand.Lookup c && delegations.blocks(reader, c.parent(), retry)) {
       return false;
     }
-    if (!delegations.isIdle() && !delegations.admits(reader, cacheKeys(read), retry)) {
+    if (!delegations.isIdle() && !delegations.admits(reader, cacheKeys(cached, read), retry)) {
       return false;
     }
     if (read instanceof VolumeCommand.Describe c && sizes.isRunning(c.inode())) {
@@ -198,9 +198,9 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
     return true;
   }
 
-  private List<Long> cacheKeys(VolumeCommand.Read read) {
+  private List<Long> cacheKeys(NamespaceReader cached, VolumeCommand.Read read) {
     return switch (read) {
-      case VolumeCommand.Lookup c -> cacheKeys(c);
+      case VolumeCommand.Lookup c -> cacheKeys(cached, c);
       case VolumeCommand.GetAttributes c -> List.of(c.inode());
       case VolumeCommand.Describe c -> List.of(c.inode());
       case VolumeCommand.GetXattr c -> List.of(c.inode());
@@ -223,9 +223,9 @@ final class PartitionDelegationService implements DelegationTable.DelegationEffe
    * Returns a lookup's keys. A commit between this read and the reply changes the name's key too,
    * so the reply waits for it.
    */
-  private List<Long> cacheKeys(VolumeCommand.Lookup c) {
+  private List<Long> cacheKeys(NamespaceReader cached, VolumeCommand.Lookup c) {
     long name = c.name().isDots() ? c.parent() : DelegationCacheKeys.ofName(c.parent(), c.name());
-    long target = c.name().length() > Name.MAX_BYTES ? 0 : namespace.target(c.parent(), c.name());
+    long target = c.name().length() > Name.MAX_BYTES ? 0 : cached.target(c.parent(), c.name());
     return isLocal(target) ? List.of(name, target) : List.of(name);
   }
 

@@ -155,7 +155,8 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
 
   // ---- opens and closes
 
-  void open(VolumeCommand.OpenFile c, Optional<RequestAttemptContext> attempt) {
+  void open(
+      NamespaceReader cached, VolumeCommand.OpenFile c, Optional<RequestAttemptContext> attempt) {
     if (releasing.contains(c.inode()) || truncating.contains(c.inode())) {
       if (blockedOpens.size() < settings.maxPending()) {
         blockedOpens.add(
@@ -170,7 +171,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
       return;
     }
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
-    Result<AttributesAndLayout> described = namespace.describe(c.inode());
+    Result<AttributesAndLayout> described = cached.describe(c.inode());
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.xlocs().isPresent()
         && retryDeduplicator.tryCountOpen(id)) {
@@ -185,7 +186,10 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
    * @param isBusy identifies further files that cannot be opened now
    */
   Result<List<AttributesAndLayout>> openAll(
-      VolumeCommand.OpenFiles c, Optional<OperationId> id, LongPredicate isBusy) {
+      NamespaceReader cached,
+      VolumeCommand.OpenFiles c,
+      Optional<OperationId> id,
+      LongPredicate isBusy) {
     if (c.inodes().size() > VolumeCommand.OpenFiles.MAX) {
       return Result.failed(Errno.EINVAL, "cannot open " + c.inodes().size() + " files at a time");
     }
@@ -197,7 +201,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     List<AttributesAndLayout> files =
         c.inodes().stream()
             .distinct()
-            .map(namespace::describe)
+            .map(cached::describe)
             .filter(
                 r -> r instanceof Result.Ok<AttributesAndLayout>(var d) && d.xlocs().isPresent())
             .map(Result::orThrow)

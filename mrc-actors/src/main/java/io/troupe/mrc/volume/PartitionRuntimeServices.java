@@ -35,6 +35,12 @@ interface PartitionRuntimeServices extends DirectoryEntryResolver.RemotePartitio
   /** Runs an action after a delay; with zero delay, after the messages that are already queued. */
   void schedule(Duration pause, Runnable action);
 
+  /** See {@link CacheMissLoader.Pool}. */
+  default void load(Runnable read, Consumer<Boolean> then) {
+    read.run();
+    schedule(Duration.ZERO, () -> then.accept(true));
+  }
+
   /** A monotonic clock. Timers fire late, so periods are measured with it and not counted. */
   long nanos();
 

@@ -11,6 +11,7 @@ import io.troupe.mrc.delegation.ChangeRecallPolicy;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.QuotaShortfall;
+import io.troupe.mrc.namespace.RecordCacheMiss;
 import io.troupe.mrc.namespace.ReplyCacheCodec;
 import java.time.Duration;
 import java.time.Instant;
@@ -64,6 +65,7 @@ final class QueuedMetadataChange<T> {
   private boolean waitsForVouchers;
   private boolean runsWhileFrozen;
   private long pausedMillis;
+  private int cacheMisses;
 
   /** Each callback runs immediately, and sends its replies through the executor. */
   private final List<BiConsumer<Result<T>, Executor>> callbacks = new ArrayList<>(1);
@@ -255,14 +257,15 @@ final class QueuedMetadataChange<T> {
    * @param diskSpace whether changes that need space are accepted
    * @param guarded runs a reply that may read records
    * @param retry runs when a blocked change may be retried
-   * @return the action that replies; empty if the change waits for a holder's flush or for quota,
-   *     in which case the overlay must be discarded
+   * @return the action that replies; empty if the change waits for a holder's flush, quota or the
+   *     disk, in which case the overlay must be discarded
    */
   Optional<Runnable> apply(
       NamespaceWriter namespace,
       DiskSpaceStatus diskSpace,
       DelegationTable delegations,
       MetadataChangeBatcher.QuotaSource quotaSource,
+      CacheMissLoader loader,
       Consumer<Runnable> guarded,
       Runnable retry) {
     Function<NamespaceWriter, Result<T>> possible =
@@ -270,12 +273,28 @@ final class QueuedMetadataChange<T> {
             ? n -> wrapper.apply(n, () -> change.apply(n))
             : n -> diskSpace.refusal();
     namespace.accounts().refuseWith(this::refusal);
-    // An earlier attempt may have succeeded before the disk became full.
-    Result<T> result =
-        request.isPresent()
-            ? namespace.applyOnce(
-                request.get().attempt(), request.get().replyCacheCodec(), possible)
-            : possible.apply(namespace);
+    Result<T> result;
+    // The Volume's own changes rely on their order, so others must not overtake them.
+    boolean outer = loader.begin(waitsForHolders ? cacheMisses : CacheMissLoader.MAX_MISSES);
+    try {
+      // An earlier attempt may have succeeded before the disk became full.
+      result =
+          request.isPresent()
+              ? namespace.applyOnce(
+                  request.get().attempt(), request.get().replyCacheCodec(), possible)
+              : possible.apply(namespace);
+    } catch (RecordCacheMiss miss) {
+      loader.load(
+          miss,
+          cacheMisses,
+          misses -> {
+            cacheMisses = misses;
+            retry.run();
+          });
+      return Optional.empty();
+    } finally {
+      loader.end(outer);
+    }
     List<Long> changedKeys = namespace.endOperation();
     List<Long> readInodes = namespace.takeReadInodes();
     Optional<QuotaShortfall> shortfall = namespace.accounts().takeShortfall();

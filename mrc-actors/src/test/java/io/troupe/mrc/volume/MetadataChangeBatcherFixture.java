@@ -89,7 +89,11 @@ final class MetadataChangeBatcherFixture {
         new MetadataChangeBatcher(
             partition,
             SETTINGS,
-            records,
+            new CacheMissLoader(
+                records,
+                (read, then) -> {
+                  throw new AssertionError("all records are in memory");
+                }),
             placement,
             directories,
             leadership,

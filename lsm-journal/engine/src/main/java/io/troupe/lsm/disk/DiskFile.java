@@ -24,6 +24,14 @@ public interface DiskFile extends Closeable {
   int read(long offset, ByteBuffer target) throws IOException;
 
   /**
+   * Fills the buffer if that needs no wait for the disk. Otherwise returns false and keeps its
+   * position.
+   */
+  default boolean readCached(long offset, ByteBuffer target) {
+    return false;
+  }
+
+  /**
    * Makes the contents durable. After a failure their durability is unknown, and the call must
    * never be retried.
    */

@@ -9,8 +9,11 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.lang.ref.Reference;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Linux system calls on file ranges that Java does not expose.
@@ -22,6 +25,7 @@ import java.util.OptionalInt;
  */
 final class FileRangeSyscalls {
   private static final int O_WRONLY = 1;
+  private static final int RWF_NOWAIT = 8;
   private static final int O_CLOEXEC = 02000000;
 
   /** The flag's value depends on the architecture. */
@@ -57,6 +61,16 @@ final class FileRangeSyscalls {
       handle("pwrite", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG));
   private static final MethodHandle CLOSE =
       handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+
+  /** Linked on first use. Older C libraries lack the function. */
+  private static final class Preadv2 {
+    static final @Nullable MethodHandle HANDLE =
+        LINKER.defaultLookup().find("preadv2").isEmpty()
+            ? null
+            : handle(
+                "preadv2",
+                FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG, JAVA_INT));
+  }
 
   private FileRangeSyscalls() {}
 
@@ -122,17 +136,61 @@ final class FileRangeSyscalls {
   }
 
   private static boolean call(Path file, int flags, Syscall syscall) {
+    int fd = open(file, O_WRONLY | flags);
+    if (fd < 0) {
+      return false;
+    }
+    try {
+      return invoke(fd, syscall) == 0;
+    } finally {
+      close(fd);
+    }
+  }
+
+  /** Returns a descriptor, or -1. */
+  static int openForReading(Path file) {
+    return open(file, 0);
+  }
+
+  private static int open(Path file, int flags) {
     try (Arena arena = Arena.ofConfined()) {
-      int fd =
-          (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), O_WRONLY | O_CLOEXEC | flags);
-      if (fd < 0) {
+      MemorySegment name = arena.allocateFrom(file.toString());
+      return invoke(-1, none -> (int) OPEN.invokeExact(name, O_CLOEXEC | flags));
+    }
+  }
+
+  static void close(int descriptor) {
+    int ignored = invoke(descriptor, fd -> (int) CLOSE.invokeExact(fd));
+  }
+
+  /** Fills a buffer from the page cache. Also returns false if the file system cannot do that. */
+  static boolean readWithoutWaiting(int descriptor, long offset, ByteBuffer target) {
+    try (Arena arena = Arena.ofConfined()) {
+      int length = target.remaining();
+      MemorySegment bytes =
+          target.isDirect() ? MemorySegment.ofBuffer(target) : arena.allocate(length);
+      MemorySegment iovec = arena.allocateFrom(JAVA_LONG, bytes.address(), length);
+      Syscall read =
+          fd ->
+              Preadv2.HANDLE == null
+                  ? -1
+                  : (int) (long) Preadv2.HANDLE.invokeExact(fd, iovec, 1, offset, RWF_NOWAIT);
+      if (invoke(descriptor, read) != length) {
         return false;
       }
-      try {
-        return syscall.on(fd) == 0;
-      } finally {
-        int ignored = (int) CLOSE.invokeExact(fd);
+      if (!target.isDirect()) {
+        MemorySegment.ofBuffer(target).copyFrom(bytes);
       }
+      target.position(target.limit());
+      return true;
+    } finally {
+      Reference.reachabilityFence(target);
+    }
+  }
+
+  private static int invoke(int fd, Syscall syscall) {
+    try {
+      return syscall.on(fd);
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -56,7 +56,8 @@ public final class LocalDirectoryDisk implements Disk {
               StandardOpenOption.CREATE_NEW,
               StandardOpenOption.READ,
               StandardOpenOption.WRITE),
-          true);
+          true,
+          new PageCacheReader(directory.resolve(name)));
     } catch (IOException e) {
       throw NoSpaceException.translated(name, e);
     }
@@ -70,7 +71,8 @@ public final class LocalDirectoryDisk implements Disk {
             ? FileChannel.open(directory.resolve(name), StandardOpenOption.READ)
             : FileChannel.open(
                 directory.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE),
-        !readOnly);
+        !readOnly,
+        new PageCacheReader(directory.resolve(name)));
   }
 
   @Override
@@ -200,7 +202,9 @@ public final class LocalDirectoryDisk implements Disk {
     return total;
   }
 
-  private record ChannelFile(Path path, FileChannel channel, boolean mayWrite) implements DiskFile {
+  private record ChannelFile(
+      Path path, FileChannel channel, boolean mayWrite, PageCacheReader cached)
+      implements DiskFile {
 
     private String name() {
       return String.valueOf(path.getFileName());
@@ -240,6 +244,11 @@ public final class LocalDirectoryDisk implements Disk {
     }
 
     @Override
+    public boolean readCached(long offset, ByteBuffer target) {
+      return cached.read(offset, target);
+    }
+
+    @Override
     public void force() throws IOException {
       try {
         channel.force(false);
@@ -275,6 +284,7 @@ public final class LocalDirectoryDisk implements Disk {
 
     @Override
     public void close() throws IOException {
+      cached.close();
       channel.close();
     }
   }

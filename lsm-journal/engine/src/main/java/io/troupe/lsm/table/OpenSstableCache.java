@@ -2,6 +2,8 @@ package io.troupe.lsm.table;
 
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.disk.DiskFile;
+import io.troupe.lsm.disk.NotCachedException;
 import io.troupe.lsm.entry.EntryCursor;
 import io.troupe.lsm.entry.PointLookupResult;
 import io.troupe.lsm.memory.LsmNativeMemoryBudget;
@@ -38,6 +40,10 @@ public final class OpenSstableCache {
 
   private final ArrayBlockingQueue<SstableSectionCodec> codecs =
       new ArrayBlockingQueue<>(MAX_IDLE_CODECS);
+
+  @SuppressWarnings("ThreadLocalUsage") // the mode applies to one store
+  private final ThreadLocal<boolean[]> cacheOnly = ThreadLocal.withInitial(() -> new boolean[1]);
+
   private boolean closed;
 
   /**
@@ -257,6 +263,26 @@ public final class OpenSstableCache {
         Thread.currentThread().interrupt();
       }
     }
+  }
+
+  /** See {@link io.troupe.lsm.Store#setCacheOnly}. */
+  public boolean setCacheOnly(boolean isOn) {
+    boolean[] mode = cacheOnly.get();
+    boolean before = mode[0];
+    mode[0] = isOn;
+    return before;
+  }
+
+  /** Fills a buffer in the calling thread's mode. Returns false if the file ends too early. */
+  boolean fill(DiskFile file, long offset, ByteBuffer target) throws IOException {
+    if (!cacheOnly.get()[0]) {
+      int length = target.remaining();
+      return file.read(offset, target) == length;
+    }
+    if (!file.readCached(offset, target)) {
+      throw new NotCachedException();
+    }
+    return true;
   }
 
   private interface CursorSeek {

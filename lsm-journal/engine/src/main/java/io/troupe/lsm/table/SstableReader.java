@@ -73,7 +73,7 @@ final class SstableReader {
       }
       SstableFormat.Footer footer =
           SstableFormat.decodeFooter(
-              name, footerAt, read(name, file, footerAt, SstableFormat.FOOTER_BYTES));
+              name, footerAt, read(tables, name, file, footerAt, SstableFormat.FOOTER_BYTES));
       if (footer.fileNumber() != number) {
         throw new CorruptionException(
             name,
@@ -85,13 +85,21 @@ final class SstableReader {
       FencePointerIndex fence =
           FencePointerIndex.decode(
               section(
-                  name, file, number, footerAt, footer.fenceOffset(), footer.fenceLength(), codec));
+                  tables,
+                  name,
+                  file,
+                  number,
+                  footerAt,
+                  footer.fenceOffset(),
+                  footer.fenceLength(),
+                  codec));
       FragmentedRangeTombstones ranges = FragmentedRangeTombstones.NONE;
       if (footer.ranges() > 0) {
         ranges =
             FragmentedRangeTombstones.of(
                 RangeTombstoneCodec.decode(
                     section(
+                        tables,
                         name,
                         file,
                         number,
@@ -251,13 +259,14 @@ final class SstableReader {
   /** Fills a buffer from the file. The caller must hold a reference. */
   void read(long offset, ByteBuffer target) throws IOException {
     int length = target.remaining();
-    if (file.read(offset, target) != length) {
+    if (!tables.fill(file, offset, target)) {
       throw new CorruptionException(
           name, offset, "the file ends within a section of " + length + " bytes");
     }
   }
 
   private static ByteBuffer section(
+      OpenSstableCache tables,
       String name,
       DiskFile file,
       long number,
@@ -267,7 +276,7 @@ final class SstableReader {
       SstableSectionCodec codec)
       throws IOException {
     checkBounds(name, offset, length, end);
-    ByteBuffer stored = read(name, file, offset, length);
+    ByteBuffer stored = read(tables, name, file, offset, length);
     ByteBuffer body = ByteBuffer.allocate(codec.verify(stored, name, number, offset));
     codec.decode(stored, MemorySegment.ofBuffer(body), name, offset);
     return body;
@@ -282,10 +291,11 @@ final class SstableReader {
     }
   }
 
-  private static ByteBuffer read(String name, DiskFile file, long offset, int length)
+  private static ByteBuffer read(
+      OpenSstableCache tables, String name, DiskFile file, long offset, int length)
       throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(length);
-    if (file.read(offset, bytes) != length) {
+    if (!tables.fill(file, offset, bytes)) {
       throw new CorruptionException(
           name, offset, "the file ends within a section of " + length + " bytes");
     }
