@@ -16,6 +16,8 @@ import java.util.function.Consumer;
  * controls when and whether they are written.
  */
 public final class SimLsmStore implements ReplicationGroupBackingStore, AutoCloseable {
+  /** The size that is reported for each range. */
+  public long tableBytes;
 
   private final LsmEngine engine;
   private final ArrayDeque<PendingCommit> queue = new ArrayDeque<>();
@@ -136,5 +138,10 @@ public final class SimLsmStore implements ReplicationGroupBackingStore, AutoClos
   @Override
   public void close() throws IOException {
     engine.close();
+  }
+
+  @Override
+  public long tableBytes(Index index, KeyRange range) {
+    return tableBytes;
   }
 }

@@ -2,6 +2,7 @@ package io.troupe.sharding.group;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
+import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.ReplicationGroupBackingStore;
@@ -55,5 +56,10 @@ final class BatchObservingGroupStore implements ReplicationGroupBackingStore {
   @Override
   public boolean hasReserve() {
     return store.hasReserve();
+  }
+
+  @Override
+  public long tableBytes(Index index, KeyRange range) {
+    return store.tableBytes(index, range);
   }
 }

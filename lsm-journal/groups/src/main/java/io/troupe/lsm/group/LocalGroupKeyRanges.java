@@ -4,6 +4,7 @@ import io.troupe.lsm.Index;
 import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.WriteBatch;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** A group's key ranges, with their index names resolved in the local store. */
 final class LocalGroupKeyRanges {
@@ -36,6 +37,11 @@ final class LocalGroupKeyRanges {
       }
     }
     throw new IllegalArgumentException("the replication group owns no index " + name);
+  }
+
+  /** Estimates the size of the group's state. */
+  long bytesIn(ReplicationGroupBackingStore store) {
+    return IntStream.range(0, count()).mapToLong(i -> store.tableBytes(index(i), range(i))).sum();
   }
 
   /** Removes all keys of all ranges. */

@@ -67,6 +67,10 @@ final class LogSizeTracker {
     }
   }
 
+  long bytes() {
+    return buckets.stream().mapToLong(bucket -> bucket.bytes).sum();
+  }
+
   /** Whether the log exceeds the given multiple of the limits. */
   boolean exceeds(int times) {
     long entries = 0;

@@ -2,6 +2,7 @@ package io.troupe.lsm.group;
 
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
+import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
@@ -35,6 +36,11 @@ public interface ReplicationGroupBackingStore {
    */
   default boolean hasReserve() {
     return true;
+  }
+
+  /** See {@link Store#tableBytes}. With 0, a group keeps no more log than its limits allow. */
+  default long tableBytes(Index index, KeyRange range) {
+    return 0;
   }
 
   /** Adapts a node's store. */
@@ -72,6 +78,11 @@ public interface ReplicationGroupBackingStore {
       @Override
       public boolean hasReserve() {
         return store.hasReserve();
+      }
+
+      @Override
+      public long tableBytes(Index index, KeyRange range) {
+        return store.tableBytes(index, range);
       }
     };
   }

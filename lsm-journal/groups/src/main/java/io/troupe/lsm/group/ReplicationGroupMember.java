@@ -156,7 +156,15 @@ public final class ReplicationGroupMember implements AutoCloseable {
     this.receiver =
         new SnapshotReceiver(
             core, staging, ranges, snapshotInstaller, stagingCommitter, groupMemberEffects);
-    this.trim = new LogTrimmer(log, sizes, core, sender, trimCommitter, this::input);
+    this.trim =
+        new LogTrimmer(
+            log,
+            sizes,
+            core,
+            sender,
+            trimCommitter,
+            this::input,
+            () -> store.hasSpace() ? ranges.bytesIn(store) : 0);
   }
 
   // ---- inputs
