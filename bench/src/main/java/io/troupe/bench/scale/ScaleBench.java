@@ -47,6 +47,7 @@ public final class ScaleBench implements Callable<Integer> {
     }
     Map<String, Double> figures = new LinkedHashMap<>();
     figures.putAll(print(labs + " home labs", HomeLabScenario.measure(labs)));
+    figures.putAll(print("metadata on a disk with 20 ms delay", ColdStatScenario.measure()));
     if (json != null) {
       Files.writeString(
           json,
