@@ -10,6 +10,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
+import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
@@ -21,6 +22,7 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.osd.access.CapabilityVerifier;
 import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.cache.ObjectCacheActor;
+import io.troupe.osd.migration.DrainedCacheMarker;
 import io.troupe.osd.migration.OsdDrainer;
 import io.troupe.osd.migration.OsdToMrcClient;
 import io.troupe.osd.paths.DamagedFileReporter;
@@ -37,6 +39,7 @@ import io.troupe.osd.replicaset.RecoveryThrottle;
 import io.troupe.osd.replicaset.ReplicaSetHost;
 import io.troupe.osd.replicaset.VolumeReplicaSelector;
 import io.troupe.osd.store.BackgroundDataScrubber;
+import io.troupe.osd.store.IndexedFiles;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
@@ -116,6 +119,8 @@ public final class OsdRole implements AutoCloseable {
   /** Whether this OSD was draining at the previous check. */
   private volatile boolean wasDraining;
 
+  private final DrainedCacheMarker drainedCache;
+  private volatile Optional<OsdBalancing> balancing = Optional.empty();
   private volatile @Nullable OsdDrainer osdDrainer;
   private volatile Optional<BiConsumer<FileId, ReplicaCommand.CopyRange>> copier = Optional.empty();
 
@@ -126,8 +131,10 @@ public final class OsdRole implements AutoCloseable {
       OsdSettings settings,
       ObjectIndexPersistenceAdapter journal,
       ObjectStore store,
-      Executor disk) {
+      Executor disk,
+      DrainedCacheMarker drainedCache) {
     this.system = system;
+    this.drainedCache = drainedCache;
     this.meter = ClientOperationMetrics.of(system).map(ClientIoMeter::new);
     this.objects = objects;
     this.osd = osd;
@@ -149,6 +156,9 @@ public final class OsdRole implements AutoCloseable {
    */
   public static OsdRole open(ActorSystem<?> system, Path objects, OsdId osd) throws IOException {
     OsdSettings settings = OsdSettings.of(system.settings().config().getConfig("troupe.osd"));
+    DrainedCacheMarker drainedCache =
+        new DrainedCacheMarker(
+            objects, NodeLabels.isCacheOnly(NodeLabels.of(system.settings().config())));
     ObjectIndexPersistenceAdapter journal = new ObjectIndexPersistenceAdapter(system);
     ObjectStore store =
         ObjectStore.open(
@@ -159,7 +169,7 @@ public final class OsdRole implements AutoCloseable {
             new ObjectStore.Sizes(
                 settings.segmentBytes(), settings.reserveBytes(), settings.blockMapCacheBytes()));
     Executor disk = system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER));
-    OsdRole role = new OsdRole(system, objects, osd, settings, journal, store, disk);
+    OsdRole role = new OsdRole(system, objects, osd, settings, journal, store, disk, drainedCache);
     LsmStores.get(system)
         .mapStates(ReplicaStateMapping.ENTITY_TYPE, new ReplicaStateMapping(role::servedStore));
     CoordinatedShutdown.get(system)
@@ -276,7 +286,11 @@ public final class OsdRole implements AutoCloseable {
     ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);
     migrationClient.connect(entities, dirViewCache, client);
     OsdToMrcClient mrcs = new OsdToMrcClient(entities, dirViewCache, osd);
-    osdDrainer = new OsdDrainer(mrcs);
+    OsdDrainer drainer = new OsdDrainer(mrcs, IndexedFiles.in(store));
+    if (drainedCache.isSet()) {
+      drainer.markDone();
+    }
+    osdDrainer = drainer;
     damaged.connect(mrcs);
     ReplicaSetHost all =
         new ReplicaSetHost(
@@ -297,6 +311,12 @@ public final class OsdRole implements AutoCloseable {
       all.deleteOrphanedReplicas();
     }
     sets = all;
+    balancing =
+        Optional.of(
+            new OsdBalancing(
+                mrcs, PlacementEvaluator.get(system), client, store, all, clientRequests::sum));
+    balancing.get().start();
+    migrationClient.slowDown(balancing.get()::yields, settings.healSharePercent());
     startCache(entities, streams);
     system.systemActorOf(
         // One set with unreadable records must not stop the others.
@@ -376,7 +396,8 @@ public final class OsdRole implements AutoCloseable {
                   && request.lengthBytes() >= ReadRedirectRequestFields.LEAST_BYTES) {
                 readBalancer.recordRead(request.lengthBytes(), System.nanoTime());
               }
-              if (!(request.target() instanceof ObjectTarget.SetStorage)
+              if (!(request.target() instanceof ObjectTarget.SetStorage
+                      || request.target() instanceof ObjectTarget.Migration)
                   || request.redirect().filter(reader -> !reader.isForRecovery()).isPresent()) {
                 clientRequests.increment();
               }
@@ -506,7 +527,11 @@ public final class OsdRole implements AutoCloseable {
     OsdDrainer drainer = osdDrainer;
     if (drainer != null && now && wasDraining) {
       drainer.begin(store.contentBytes().orElse(1L) > 0);
-    } else if (drainer != null) {
+      // An older release would not remove the marker.
+      if (ClusterFeature.BALANCING.isEnabled(ClusterViewCache.get(system).view())) {
+        disk.execute(() -> drainedCache.update(drainer.isDone()));
+      }
+    } else if (drainer != null && !drainedCache.isSet()) {
       drainer.cancel();
     }
     wasDraining = now;
@@ -534,6 +559,7 @@ public final class OsdRole implements AutoCloseable {
 
   /** Stops accepting requests. The entities keep running, so that they can sync their data. */
   public void stopServing() {
+    balancing.ifPresent(OsdBalancing::stop);
     OsdDrainer drainer = osdDrainer;
     if (drainer != null) {
       drainer.stop();

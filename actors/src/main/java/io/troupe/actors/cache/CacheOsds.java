@@ -12,12 +12,13 @@ import io.troupe.actors.policy.NodeLabels;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /** Keeps a volume's data off the OSDs that operators treat as disposable caches. Pure. */
 public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId volume) {
   /** Whether an OSD may have been started just for its cache. */
-  public boolean isCache(NodeRegistration osd) {
+  private boolean isCache(NodeRegistration osd) {
     List<String> labels = policies.node(osd.node()).labels();
     return NodeLabels.isCacheOnly(labels)
         || (NodeLabels.mayBeCacheOnly(labels) && !osd.has(Role.DIR) && !osd.has(Role.MRC));
@@ -30,7 +31,7 @@ public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId vol
    *
    * @param isAllowed whether the volume's placement policy and sites allow such files on an OSD
    */
-  public boolean areNeeded(Predicate<NodeId> isAllowed) {
+  private boolean areNeeded(Predicate<NodeId> isAllowed) {
     int width = view.volume(volume).map(v -> v.policy().striping().width()).orElse(1);
     return view.services().stream()
             .filter(s -> !s.drains())
@@ -44,6 +45,15 @@ public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId vol
 
   /** Returns the caches that get none of the volume's unreplicated files, or of its other files. */
   public Set<NodeId> avoided(boolean isUnreplicated) {
+    return avoidedUnless(() -> !isUnreplicated || areNeededByLabels());
+  }
+
+  /** As {@link #avoided} for unreplicated files, on a node that can run the placement policy. */
+  public Set<NodeId> avoidedAmong(Predicate<NodeId> isAllowed) {
+    return avoidedUnless(() -> areNeeded(isAllowed));
+  }
+
+  private Set<NodeId> avoidedUnless(BooleanSupplier takeData) {
     Set<NodeId> caches = new HashSet<>();
     policies.nodes().stream()
         .filter(n -> NodeLabels.mayBeCacheOnly(n.labels()))
@@ -51,7 +61,7 @@ public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId vol
         .map(RegisteredNode::record)
         .filter(this::isCache)
         .forEach(s -> caches.add(s.node()));
-    if (!caches.isEmpty() && (!isUnreplicated || areNeededByLabels())) {
+    if (!caches.isEmpty() && takeData.getAsBoolean()) {
       caches.removeIf(osd -> !NodeLabels.isCacheOnly(policies.node(osd).labels()));
     }
     return caches;

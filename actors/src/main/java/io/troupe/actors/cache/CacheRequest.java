@@ -66,6 +66,12 @@ public sealed interface CacheRequest {
   /** Unpins all objects of the request's volume, also those of deleted files. Since protocol 22. */
   record UnpinVolume() implements CacheRequest {}
 
+  /**
+   * Asks whether any object of the file or of its snapshots is pinned. The reply is one PINNED, or
+   * empty. Since protocol 22.
+   */
+  record QueryPins() implements CacheRequest {}
+
   /** Sends one object request. */
   @FunctionalInterface
   interface Transport {
@@ -80,7 +86,7 @@ public sealed interface CacheRequest {
       case Read read -> read.length();
       case Load load -> load.items().size();
       case Query query -> query.items().size();
-      case Probe _ -> 1;
+      case Probe _, QueryPins _ -> 1;
       case Unpin _, UnpinVolume _ -> 0;
     };
   }

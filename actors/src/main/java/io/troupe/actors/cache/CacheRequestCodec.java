@@ -37,6 +37,7 @@ public final class CacheRequestCodec {
   private static final byte PROBE = 6;
   private static final byte UNPIN = 7;
   private static final byte UNPIN_VOLUME = 8;
+  private static final byte QUERY_PINS = 9;
 
   private CacheRequestCodec() {}
 
@@ -63,6 +64,7 @@ public final class CacheRequestCodec {
           probe.version().encode(putId(out.put(PROBE), probe.sender().uuid()));
       case CacheRequest.Unpin _ -> out.put(UNPIN);
       case CacheRequest.UnpinVolume _ -> out.put(UNPIN_VOLUME);
+      case CacheRequest.QueryPins _ -> out.put(QUERY_PINS);
     }
     return MemorySegment.ofBuffer(out.putInt(0, out.position()).flip());
   }
@@ -108,6 +110,7 @@ public final class CacheRequestCodec {
       case PROBE -> new CacheRequest.Probe(new NodeId(getId(in)), ObjectVersion.decode(in));
       case UNPIN -> new CacheRequest.Unpin();
       case UNPIN_VOLUME -> new CacheRequest.UnpinVolume();
+      case QUERY_PINS -> new CacheRequest.QueryPins();
       default -> throw new IllegalArgumentException("unknown type of request");
     };
   }
@@ -140,6 +143,7 @@ public final class CacheRequestCodec {
               && load.items().stream()
                   .allMatch(item -> item.object() >= 0 && item.version().isCacheable());
       case CacheRequest.Query _,
+          CacheRequest.QueryPins _,
           CacheRequest.Probe _,
           CacheRequest.Unpin _,
           CacheRequest.UnpinVolume _ ->

@@ -36,6 +36,12 @@ public enum ClusterFeature {
   /** The requests for the placement of stripes and for an OSD's space for shards. */
   SHARD_REPORTS(ProtocolVersions.RELEASE_0_4),
 
+  /** The requests for the volumes in a store, and for the deleted files that snapshots retain. */
+  DATA_LOCATIONS(ProtocolVersions.RELEASE_0_4),
+
+  /** The background migration of files and shards, and the query for a file's pins. */
+  BALANCING(ProtocolVersions.RELEASE_0_4),
+
   /** Recorded sizes of replica sets, and more sets than OSDs, which older nodes cannot afford. */
   BOUNDED_SETS(ProtocolVersions.RELEASE_0_4),
 

@@ -67,6 +67,18 @@ public sealed interface FileCommand {
    */
   record MoveFrom(OsdId osd, ActorRef<Result<ReplicasStatus>> replyTo) implements Asked {}
 
+  /**
+   * Like {@link MoveFrom}, for balancing. The data keeps its redundancy. Fails with ENOSPC if no
+   * suitable target exists. Since protocol 22.
+   *
+   * @param to the target of unreplicated data. The entity chooses the target of a replica set's
+   *     data
+   * @param bytes the size of the data, including what snapshots preserve
+   */
+  record Rebalance(
+      OsdId from, Optional<OsdId> to, long bytes, ActorRef<Result<ReplicasStatus>> replyTo)
+      implements Asked {}
+
   /** Obsolete since the Volume counts all opens; keeps its serialization id. */
   record Open(
       ActorRef<SessionEvent> session,

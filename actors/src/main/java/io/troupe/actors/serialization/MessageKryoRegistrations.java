@@ -526,6 +526,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         DirServiceCommand.SetMaintenance.class,
         DirServiceCommand.ResumeReplacement.class,
         SnapshotRequest.ListRetained.class,
-        ReplicaCommand.ListVolumes.class);
+        ReplicaCommand.ListVolumes.class,
+        FileCommand.Rebalance.class);
   }
 }

@@ -45,6 +45,8 @@ final class FileCore {
 
     CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId osd);
 
+    CompletionStage<Result<ReplicasStatus>> rebalance(OsdId from, Optional<OsdId> to, long bytes);
+
     CompletionStage<Result<FileLocationUpdateAck>> moved(OsdId from);
   }
 
@@ -206,6 +208,8 @@ final class FileCore {
       }
       case Retry.MIGRATION -> state.migration().ifPresent(this::continueMigration);
       case FileCommand.MoveFrom c -> run(migrations.migrateFrom(c.osd()), c.replyTo());
+      case FileCommand.Rebalance c ->
+          run(migrations.rebalance(c.from(), c.to(), c.bytes()), c.replyTo());
       case FileCommand.Moved c -> run(migrations.moved(c.from()), c.replyTo());
       // The Volume may have created or deleted the file, or begun a truncate, since the recovery.
       case FileEntity.GetState c ->

@@ -2,6 +2,7 @@ package io.troupe.mrc.file;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -20,6 +21,7 @@ import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
+import io.troupe.mrc.placement.RebalanceTargets;
 import io.troupe.mrc.placement.RendezvousPlacement;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
@@ -30,6 +32,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * Drives the migration of a file's data between OSDs. The source OSD copies the data; this class
@@ -109,8 +112,10 @@ record FileMigrationDriver(
    *
    * @param only the OSD to vacate; if empty, all that have another replica count or cannot keep the
    *     data
+   * @param targets the only stores that may get the data, which have room for it
    */
-  private record PlacementGoal(int copies, Optional<OsdId> only) {
+  private record PlacementGoal(
+      int copies, Optional<OsdId> only, Optional<Supplier<List<Candidate>>> targets) {
     boolean isReached(PlacementCandidates candidates, OsdId osd) {
       return only.isPresent() ? !only.get().equals(osd) : candidates.satisfies(osd, copies);
     }
@@ -143,13 +148,38 @@ record FileMigrationDriver(
 
   /** Migrates the next stripe that has another replica count or cannot stay where it is. */
   CompletionStage<Result<ReplicasStatus>> migrateTo(int copies) {
-    return migrateTo(new PlacementGoal(copies, Optional.empty()));
+    return migrateTo(new PlacementGoal(copies, Optional.empty(), Optional.empty()));
   }
 
   /** Migrates the file's data off an unreplicated OSD. */
   @Override
   public CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId osd) {
-    return migrateTo(new PlacementGoal(1, Optional.of(osd)));
+    return migrateTo(new PlacementGoal(1, Optional.of(osd), Optional.empty()));
+  }
+
+  @Override
+  public CompletionStage<Result<ReplicasStatus>> rebalance(
+      OsdId from, Optional<OsdId> to, long bytes) {
+    Supplier<List<Candidate>> targets =
+        () ->
+            from.isSet()
+                ? setsBeside(from.set(), bytes)
+                : to.map(osd -> RebalanceTargets.osd(candidates(), osd)).orElse(List.of());
+    return migrateTo(new PlacementGoal(1, Optional.of(from), Optional.of(targets)));
+  }
+
+  /** Uses the set's placement policy, because the volume may have another one by now. */
+  private List<Candidate> setsBeside(int set, long bytes) {
+    ClusterView view = dirViewCache.view();
+    ClusterPolicies policies = dirViewCache.policies();
+    PlacementCandidates candidates =
+        new PlacementCandidates(
+            view,
+            policies,
+            file.file().volume(),
+            policies.placementOfSet(set),
+            placement.weightsOfSet(view, policies, set));
+    return view.set(set).map(s -> RebalanceTargets.sets(candidates, s, bytes)).orElse(List.of());
   }
 
   private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
@@ -201,10 +231,7 @@ record FileMigrationDriver(
             status ->
                 isStartedOrFailed(status)
                     ? done(status)
-                    : requiredBytes(from, xlocs.first(), copies, sizeBytes)
-                        .thenCompose(
-                            requiredBytes ->
-                                begin(from, xlocs.first(), copies, requiredBytes, Map.of())))
+                    : start(goal, from, xlocs.first(), sizeBytes))
         .thenCompose(
             status ->
                 switch (status) {
@@ -216,6 +243,19 @@ record FileMigrationDriver(
                   case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) ->
                       done(Result.ok(new ReplicasStatus(osds.size(), placed, m.copiedBytes())));
                 });
+  }
+
+  private CompletionStage<Result<FileMigrationProgress>> start(
+      PlacementGoal goal, OsdId from, ReplicaLocation now, long sizeBytes) {
+    if (goal.targets().isEmpty()) {
+      return requiredBytes(from, now, goal.copies(), sizeBytes)
+          .thenCompose(
+              bytes -> begin(from, now, candidates().list(goal.copies()), bytes, Map.of()));
+    }
+    List<Candidate> targets = goal.targets().get().get();
+    return targets.stream().allMatch(c -> now.osds().contains(c.osd()))
+        ? failed(Errno.ENOSPC, "no suitable OSD or replica set has room for the file")
+        : begin(from, now, targets, 0, Map.of());
   }
 
   /** A client of an earlier release asks the DIR only for sets with the default policy. */
@@ -270,11 +310,10 @@ record FileMigrationDriver(
   private CompletionStage<Result<FileMigrationProgress>> begin(
       OsdId from,
       ReplicaLocation now,
-      int copies,
+      List<Candidate> targets,
       long requiredBytes,
       Map<OsdId, Result<FileMigrationProgress>> refused) {
-    List<Candidate> all =
-        candidates().list(copies).stream().filter(c -> !now.osds().contains(c.osd())).toList();
+    List<Candidate> all = targets.stream().filter(c -> !now.osds().contains(c.osd())).toList();
     if (all.isEmpty()) {
       return failed(Errno.EAGAIN, "no other OSD is available for the file");
     }
@@ -312,7 +351,7 @@ record FileMigrationDriver(
                   }
                   Map<OsdId, Result<FileMigrationProgress>> more = new HashMap<>(refused);
                   more.put(to, status);
-                  return begin(from, now, copies, requiredBytes, more);
+                  return begin(from, now, targets, requiredBytes, more);
                 });
       }
     };

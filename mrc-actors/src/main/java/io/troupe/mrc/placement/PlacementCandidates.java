@@ -18,6 +18,7 @@ import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.PlacementWeights;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -101,8 +102,8 @@ public record PlacementCandidates(
   }
 
   private Predicate<NodeRegistration> avoidedCaches() {
-    CacheOsds caches = new CacheOsds(view, policies, volume);
-    return caches.areNeeded(this::allowsSingleCopy) ? osd -> false : caches::isCache;
+    Set<NodeId> caches = new CacheOsds(view, policies, volume).avoidedAmong(this::allowsSingleCopy);
+    return osd -> caches.contains(osd.node());
   }
 
   private boolean allowsSingleCopy(NodeId osd) {

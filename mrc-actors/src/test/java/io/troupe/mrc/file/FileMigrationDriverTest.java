@@ -236,4 +236,32 @@ final class FileMigrationDriverTest {
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EAGAIN));
     assertThat(requestedSets).containsExactly(2);
   }
+
+  @Test
+  void balancingUsesOnlyTheNamedTarget() {
+    publishView(false, 1L << 40, 1L << 33);
+
+    var answer =
+        fileMigrationDriver.rebalance(SOURCE, Optional.of(SMALL), SIZE).toCompletableFuture();
+    describe(1, SOURCE);
+    expectMove(SOURCE, Optional.empty(), NOTHING);
+    expectMove(SMALL, Optional.empty(), NOTHING);
+    expectMove(SOURCE, Optional.of(SMALL), new FileMigrationProgress(Optional.of(SMALL), false, 5));
+
+    assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 0, 5)));
+  }
+
+  @Test
+  void balancingRefusesADrainingTarget() {
+    publishView(true, 1L << 40, 1L << 40);
+
+    var answer =
+        fileMigrationDriver.rebalance(LARGE, Optional.of(SOURCE), SIZE).toCompletableFuture();
+    describe(1, LARGE);
+    expectMove(LARGE, Optional.empty(), NOTHING);
+
+    assertThat(answer.join())
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ENOSPC));
+  }
 }

@@ -1,8 +1,11 @@
 package io.troupe.osd.cache;
 
 import io.troupe.actors.cache.ObjectVersion;
+import io.troupe.actors.id.FileId;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
@@ -15,6 +18,7 @@ final class CacheIndex {
   private final int maxEntries;
   private final SequencedMap<CacheKey, CachedObject> unpinned = new LinkedHashMap<>();
   private final SequencedMap<CacheKey, CachedObject> pinned = new LinkedHashMap<>();
+  private final Map<FileId, Integer> pinsByFile = new HashMap<>();
   private long limitBytes;
   private long unpinnedBytes;
   private long pinnedBytes;
@@ -37,6 +41,10 @@ final class CacheIndex {
 
   long unpinnedBytes() {
     return unpinnedBytes;
+  }
+
+  boolean hasPins(FileId file) {
+    return pinsByFile.containsKey(file);
   }
 
   List<CachedObject> pinnedEntries() {
@@ -90,6 +98,7 @@ final class CacheIndex {
     if (entry.isPinned()) {
       pinned.put(entry.key(), entry);
       pinnedBytes += entry.diskBytes();
+      pinsByFile.merge(entry.key().file(), 1, Integer::sum);
       nextExpiryMillis = Math.min(nextExpiryMillis, entry.pinnedUntilMillis());
     } else {
       unpinned.put(entry.key(), entry);
@@ -100,6 +109,7 @@ final class CacheIndex {
   private void remove(CachedObject entry) {
     if (entry.isPinned()) {
       pinned.remove(entry.key());
+      pinsByFile.computeIfPresent(entry.key().file(), (file, pins) -> pins == 1 ? null : pins - 1);
       pinnedBytes -= entry.diskBytes();
     } else {
       unpinned.remove(entry.key());

@@ -126,6 +126,8 @@ final class ObjectCache {
                   loader.onProbe(key, probe)
                       ? CacheEntryState.LOADING
                       : state(key, probe.version())));
+      case CacheRequest.QueryPins _ ->
+          reply(responder, index.hasPins(key.file()) ? List.of(CacheEntryState.PINNED) : List.of());
       case CacheRequest.Unpin _ -> {
         unpinPage(key);
         reply(responder, List.of());
@@ -146,6 +148,7 @@ final class ObjectCache {
   private static boolean needsFullAccess(CacheRequest request) {
     return request instanceof CacheRequest.Unpin
         || request instanceof CacheRequest.UnpinVolume
+        || request instanceof CacheRequest.QueryPins
         || request instanceof CacheRequest.Probe
         || (request instanceof CacheRequest.Load load && load.pinnedUntilMillis() != 0);
   }

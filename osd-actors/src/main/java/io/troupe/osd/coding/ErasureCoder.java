@@ -28,7 +28,7 @@ import org.slf4j.event.Level;
 /**
  * The background work of a coded set's master, one job at a time. In order of priority it rebuilds
  * lost shards and moves those of draining OSDs, codes sealed segments and stripes with much dead
- * space, spreads shards over hosts and zones, and scrubs.
+ * space, spreads shards over hosts and zones, moves them to emptier disks, and scrubs.
  *
  * <p>A job writes new files, syncs them, and then commits one record, so a crash at any point
  * leaves either the old state or the new one. The coder has no thread or clock: one thread calls
@@ -97,6 +97,7 @@ public final class ErasureCoder {
   private final StripeScrubber scrubber;
   private final RowBuffers buffers;
   private final ShardSpace space;
+  private final ShardBalancer balancer;
 
   private final JobFailures failures = new JobFailures();
 
@@ -141,6 +142,7 @@ public final class ErasureCoder {
             segment -> failures.isPostponed(new Task(segment, false), nowMillis));
     this.scrubber = new StripeScrubber(reader, catalog, settings.scrubInterval());
     this.buffers = new RowBuffers(settings.code());
+    this.balancer = new ShardBalancer(reader.client());
     this.space = new ShardSpace(reader.client());
   }
 
@@ -241,7 +243,8 @@ public final class ErasureCoder {
         beginRepair(planner)
             || backlog.scan(canCode, isShortOfSpace, now)
             || (canCode && beginEncode(planner))
-            || beginSpread(planner);
+            || beginSpread(planner)
+            || begin(balancer.next(catalog, planner, now));
     publishStatus(planner, canCode);
     if (isWorking) {
       return Step.CONTINUE;

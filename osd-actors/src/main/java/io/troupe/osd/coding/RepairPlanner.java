@@ -1,5 +1,6 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
@@ -234,6 +235,46 @@ final class RepairPlanner {
                   stripe.shards().get(shard).file());
       if (better.isPresent()) {
         return Optional.of(new Repair(stripe, Map.of(shard, better.get().osd())));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Plans the move of one shard of a healthy stripe to an emptier disk that is placed as well. */
+  Optional<Repair> balance(Stripe stripe, DiskBalance balance, Predicate<NodeId> isSource) {
+    List<ShardHost> holders = holders(stripe);
+    if (stripe.isDamaged()
+        || needsRepair(stripe)
+        || spareShards(stripe) < stripe.code().parityShards()) {
+      return Optional.empty();
+    }
+    List<Integer> fullestFirst =
+        IntStream.range(0, holders.size())
+            .filter(i -> isSource.test(holders.get(i).osd()))
+            .boxed()
+            .sorted(Comparator.comparingDouble(i -> -balance.fill(holders.get(i).osd())))
+            .toList();
+    for (int shard : fullestFirst) {
+      ShardHost from = holders.get(shard);
+      List<ShardHost> others = without(holders, shard);
+      int overlap = ShardPlacement.overlap(from, others);
+      Optional<NodeId> target =
+          balance.plan(
+              from.osd(),
+              stripe.shardBytes(),
+              osd -> {
+                ShardHost to = hosts.get(osd);
+                return to != null
+                    && takesShards(to)
+                    && !holders.contains(to)
+                    && !hasJustFailed.test(osd)
+                    && to.site().equals(from.site())
+                    && !ShardSpace.wouldFill(to, stripe.shardBytes())
+                    && ShardPlacement.overlap(to, others) <= overlap
+                    && isSafe(stripe.code(), with(others, to), holders);
+              });
+      if (target.isPresent()) {
+        return Optional.of(new Repair(stripe, Map.of(shard, target.get())));
       }
     }
     return Optional.empty();

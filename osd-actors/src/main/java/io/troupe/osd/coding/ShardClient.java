@@ -1,5 +1,6 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import java.lang.foreign.MemorySegment;
@@ -32,6 +33,9 @@ public interface ShardClient {
 
   /** Returns all OSDs that the registry lists. */
   List<ShardHost> hosts();
+
+  /** Starts a round of balancing from the present view. */
+  DiskBalance startBalancing();
 
   /** Whether the OSD is online and has not just let a request time out. */
   boolean isReachable(NodeId osd);

@@ -1,50 +1,42 @@
 package io.troupe.osd.migration;
 
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.time.Backoff;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.FileScanPage;
-import java.util.EnumSet;
+import io.troupe.lsm.StoreException;
+import io.troupe.osd.store.IndexedFiles;
+import io.troupe.osd.store.IndexedFiles.IndexedFile;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Migrates the files of a draining OSD to other OSDs while they are in use. Each round asks the
- * MRCs for the files placed on this OSD, with or without data, and requests a migration for each.
- * Rounds repeat until no file is left. Thread-safe.
+ * Migrates the files of a draining OSD to other OSDs while they are in use. A round moves the files
+ * in the OSD's own index. It then asks the MRCs for the rest, because only they know the files
+ * without synced data. Rounds repeat until no file is left. Thread-safe.
  */
 public final class OsdDrainer {
   private static final Logger LOG = LoggerFactory.getLogger(OsdDrainer.class);
 
-  /** Even a small file needs several sequential commits. */
-  private static final int MAX_CONCURRENT_FILES = 16;
-
-  private static final Backoff POLL_BACKOFF = Backoff.ofMillis(20, 500);
-
-  /** Outlasts an MRC failover; a delay of a few seconds is harmless. */
-  private static final int MAX_REFUSALS = 20;
-
   /** Retries of a file listing within one round. The next round tries again. */
   private static final int MAX_FIND_RETRIES = 3;
 
-  /** One minute without progress on a file. Other files must not wait behind a stuck target. */
-  private static final int MAX_IDLE_POLLS = 120;
+  /** Further files that have failed are tried a second time in their round. */
+  private static final int MAX_REMEMBERED_FAILURES = 10_000;
 
   /** Data that remains after this many checks is not just waiting for deletion. */
   private static final int MAX_ORPHAN_CHECKS = 6;
 
   /** The limit per round. Further failures usually have the same causes. */
   private static final int MAX_LOGGED_FAILURES = 10;
-
-  private static final Set<Errno> TRANSIENT_ERRORS =
-      EnumSet.of(Errno.EAGAIN, Errno.EBUSY, Errno.ETIMEDOUT, Errno.ESTALE);
 
   /** The requests that a drain sends to the MRCs. Each returns within seconds. */
   public interface MrcClient {
@@ -84,6 +76,9 @@ public final class OsdDrainer {
 
   /** The counters and the first failure of one round. */
   private static final class DrainRound {
+    /** The failures of files from the index, which count if an MRC places the file here. */
+    final Map<FileId, Result.Failed<Boolean>> stuck = new ConcurrentHashMap<>();
+
     private long found;
     private long moved;
     private long failures;
@@ -98,6 +93,23 @@ public final class OsdDrainer {
 
     synchronized void moved() {
       moved++;
+    }
+
+    /** Records the result of a file from the index, which may hold leftovers of other files. */
+    void tried(FileId file, Result<Boolean> result) {
+      if (result instanceof Result.Failed<Boolean> f && stuck.size() < MAX_REMEMBERED_FAILURES) {
+        stuck.put(file, f);
+      } else if (result.equals(Result.ok(true))) {
+        moved();
+      }
+    }
+
+    void ended(FileId file, Result<Boolean> result) {
+      if (result instanceof Result.Failed<Boolean> f) {
+        failed(file, f);
+      } else {
+        moved();
+      }
     }
 
     synchronized void failed(String what, Result.Failed<?> why) {
@@ -115,7 +127,7 @@ public final class OsdDrainer {
     /** Returns the outcome. Call it after all migrations of the round have ended. */
     synchronized Outcome outcome(MrcClient mrcClient) throws InterruptedException {
       if (moved > 0 || cause.isEmpty()) {
-        return new Outcome(found == 0, Optional.empty());
+        return new Outcome(found == 0 && cause.isEmpty(), Optional.empty());
       }
       String file = blocked.isPresent() ? mrcClient.describe(blocked.get()) + ": " : "";
       return new Outcome(false, Optional.of(file + cause.get()));
@@ -123,6 +135,7 @@ public final class OsdDrainer {
   }
 
   private final MrcClient mrcClient;
+  private final IndexedFiles index;
   private final int maxIdlePolls;
   private State state = State.IDLE;
   private Outcome outcome = Outcome.INITIAL;
@@ -130,11 +143,12 @@ public final class OsdDrainer {
   /** Consecutive checks that found data although no file is placed here. */
   private int orphanChecks;
 
-  public OsdDrainer(MrcClient mrcClient) {
-    this(mrcClient, MAX_IDLE_POLLS);
+  public OsdDrainer(MrcClient mrcClient, IndexedFiles index) {
+    this(mrcClient, index, FileMover.MAX_IDLE_POLLS);
   }
 
-  OsdDrainer(MrcClient mrcClient, int maxIdlePolls) {
+  OsdDrainer(MrcClient mrcClient, IndexedFiles index, int maxIdlePolls) {
+    this.index = index;
     this.mrcClient = mrcClient;
     this.maxIdlePolls = maxIdlePolls;
   }
@@ -142,6 +156,11 @@ public final class OsdDrainer {
   /** Whether no file is placed on this OSD any more. */
   public synchronized boolean isDone() {
     return outcome.isDone();
+  }
+
+  /** Takes over the result of a drain that finished before this process started. */
+  public synchronized void markDone() {
+    outcome = new Outcome(true, Optional.empty());
   }
 
   /** Returns why the drain is blocked, or empty if it is progressing or finished. */
@@ -201,12 +220,32 @@ public final class OsdDrainer {
 
   private Outcome moveAll() throws InterruptedException {
     DrainRound round = new DrainRound();
-    Semaphore free = new Semaphore(MAX_CONCURRENT_FILES);
-    for (PartitionId partition : mrcClient.partitions()) {
-      move(partition, round, free);
+    try (FileMover mover = new FileMover(maxIdlePolls, this::isRunning)) {
+      moveStored(round, mover);
+      mover.awaitAll();
+      for (PartitionId partition : mrcClient.partitions()) {
+        move(partition, round, mover);
+      }
     }
-    free.acquire(MAX_CONCURRENT_FILES);
     return round.outcome(mrcClient);
+  }
+
+  private void moveStored(DrainRound round, FileMover mover) throws InterruptedException {
+    try {
+      for (List<IndexedFile> page = index.after(Optional.empty());
+          !page.isEmpty() && isRunning();
+          page = index.after(Optional.of(page.getLast().id()))) {
+        Set<VolumeId> volumes =
+            mrcClient.partitions().stream().map(PartitionId::volume).collect(Collectors.toSet());
+        for (IndexedFile file : page) {
+          if (volumes.contains(file.id().volume())) {
+            mover.start(() -> mrcClient.move(file.id()), result -> round.tried(file.id(), result));
+          }
+        }
+      }
+    } catch (StoreException e) { // the MRCs still list all files
+      LOG.warn("event=files-not-listed cause=\"{}\"", e.getMessage());
+    }
   }
 
   /** Ignores a round that was cut short, because it has not seen all files. */
@@ -229,7 +268,7 @@ public final class OsdDrainer {
     }
   }
 
-  private void move(PartitionId partition, DrainRound round, Semaphore free)
+  private void move(PartitionId partition, DrainRound round, FileMover mover)
       throws InterruptedException {
     long after = 0;
     boolean more = true;
@@ -245,9 +284,14 @@ public final class OsdDrainer {
             markUnfinished();
           }
           for (long inode : found.inodes()) {
-            free.acquire();
+
             FileId file = new FileId(partition.volume(), inode);
-            Thread ignored = Thread.ofVirtual().start(() -> move(file, round, free));
+            Result.Failed<Boolean> failure = round.stuck.get(file);
+            if (failure != null) {
+              round.failed(file, failure);
+            } else {
+              mover.start(() -> mrcClient.move(file), result -> round.ended(file, result));
+            }
           }
           after = found.lastLooked();
           more = !found.isLast();
@@ -263,62 +307,11 @@ public final class OsdDrainer {
         i < MAX_FIND_RETRIES
             && isRunning()
             && answer instanceof Result.Failed<FileScanPage> f
-            && TRANSIENT_ERRORS.contains(f.errno());
+            && FileMover.TRANSIENT_ERRORS.contains(f.errno());
         i++) {
-      Thread.sleep(POLL_BACKOFF.max());
+      Thread.sleep(FileMover.POLL_BACKOFF.max());
       answer = mrcClient.find(partition, after);
     }
     return answer;
-  }
-
-  private void move(FileId file, DrainRound round, Semaphore free) {
-    try {
-      Optional<Result.Failed<ReplicasStatus>> failure = move(file);
-      if (failure.isPresent()) {
-        round.failed(file, failure.get());
-      } else {
-        round.moved();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      free.release();
-    }
-  }
-
-  /** Polls a migration for as long as it makes progress. Returns the failure, if any. */
-  private Optional<Result.Failed<ReplicasStatus>> move(FileId file) throws InterruptedException {
-    Backoff pause = POLL_BACKOFF;
-    int refusals = 0;
-    int idlePolls = 0;
-    long copiedBytes = 0;
-    while (isRunning()) {
-      switch (mrcClient.move(file)) {
-        case Result.Ok<ReplicasStatus>(ReplicasStatus s) when s.isDone() -> {
-          return Optional.empty();
-        }
-        case Result.Ok<ReplicasStatus>(ReplicasStatus s) -> {
-          refusals = 0;
-          idlePolls = s.copiedBytes() == copiedBytes ? idlePolls + 1 : 0;
-          copiedBytes = s.copiedBytes();
-          if (idlePolls > maxIdlePolls) {
-            return Optional.of(
-                new Result.Failed<>(
-                    Errno.ETIMEDOUT, "the migration to the target OSD makes no progress"));
-          }
-        }
-        case Result.Failed<ReplicasStatus> f when f.errno() == Errno.ENOENT -> {
-          return Optional.empty(); // the file was deleted meanwhile
-        }
-        case Result.Failed<ReplicasStatus> f -> {
-          if (!TRANSIENT_ERRORS.contains(f.errno()) || ++refusals > MAX_REFUSALS) {
-            return Optional.of(f);
-          }
-        }
-      }
-      Thread.sleep(pause.delay());
-      pause = pause.next();
-    }
-    return Optional.of(new Result.Failed<>(Errno.EAGAIN, "the drain was stopped"));
   }
 }

@@ -54,6 +54,16 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
     return await(() -> entities.ask(file, r -> new FileCommand.MoveFrom(osd, r), TIMEOUT));
   }
 
+  /** Sends a {@link FileCommand.Rebalance}. */
+  public Result<ReplicasStatus> rebalance(FileId file, OsdId from, Optional<OsdId> to, long bytes)
+      throws InterruptedException {
+    if (volume(file.volume()).isEmpty()) {
+      return Result.failed(Errno.ENOENT, "the file's volume was removed");
+    }
+    return await(
+        () -> entities.ask(file, r -> new FileCommand.Rebalance(from, to, bytes, r), TIMEOUT));
+  }
+
   @Override
   public String describe(FileId file) throws InterruptedException {
     Optional<RegisteredVolume> volume = volume(file.volume());

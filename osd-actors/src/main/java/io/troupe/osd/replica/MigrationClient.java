@@ -35,6 +35,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +75,7 @@ public final class MigrationClient {
   private final MigrationThrottle migrationThrottle;
   private final Semaphore forwardedBytes = new Semaphore(MAX_FORWARDED_BYTES);
   private volatile @Nullable Transports transports;
+  private volatile ToIntFunction<FileId> speedPercent = file -> 100;
 
   /** Creates a client with the given rate limit. */
   public MigrationClient(long bytesPerSecond) {
@@ -221,9 +224,15 @@ public final class MigrationClient {
     void onCopied(long ticket, long object, long bytes, Result<Long> incarnation);
   }
 
+  /** Limits the selected migrations to a percentage of the rate. */
+  public void slowDown(Predicate<FileId> yields, int percent) {
+    speedPercent = file -> yields.test(file) ? percent : 100;
+  }
+
   /** Charges copied bytes to the rate limit, and completes when it allows more. */
-  CompletionStage<Done> pace(long bytes) {
-    Duration wait = migrationThrottle.charge(bytes, System.nanoTime());
+  CompletionStage<Done> pace(FileId file, long bytes) {
+    Duration wait =
+        migrationThrottle.charge(bytes * 100 / speedPercent.applyAsInt(file), System.nanoTime());
     return new CompletableFuture<Done>()
         .completeOnTimeout(Done.DONE, wait.toNanos(), TimeUnit.NANOSECONDS);
   }

@@ -381,7 +381,7 @@ final class ReplicaCommandHandler {
       var unused =
           migrationContext
               .migrationClient()
-              .pace(bytes)
+              .pace(migrationContext.file(), bytes)
               .thenRun(() -> self.tell(new Paced(ticket)));
     }
 

@@ -3,6 +3,7 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** Accesses a set's shard files in the way that its segments are accessed. */
 record StreamShardClient(
@@ -59,6 +61,18 @@ record StreamShardClient(
         .filter(s -> s.record().has(Role.OSD) || s.record().isGivenUp())
         .map(s -> host(s, weights, sites, policies.siteOf(s.record().node())))
         .toList();
+  }
+
+  @Override
+  public DiskBalance startBalancing() {
+    ClusterView view = dirViewCache.view();
+    boolean knowsPolicy =
+        placement.weightsOfSet(view, dirViewCache.policies(), set).origin()
+            != PlacementWeights.Origin.FALLBACK;
+    return DiskBalance.forShards(
+        knowsPolicy ? DiskBalance.availableDisks(view) : List.of(),
+        (int) view.sets().stream().filter(s -> ReplicaSet.codeOf(s.number()).isPresent()).count(),
+        ThreadLocalRandom.current().nextLong());
   }
 
   private ShardHost.Site site(SiteList sites, String name) {

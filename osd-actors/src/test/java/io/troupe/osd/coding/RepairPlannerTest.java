@@ -2,16 +2,21 @@ package io.troupe.osd.coding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.StripeHealth;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.osd.store.SimShardClient;
 import io.troupe.osd.store.SimShardOsd;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -241,5 +246,52 @@ class RepairPlannerTest {
     assertThat(List.of(health.mostOnHost(), health.mostInZone(), health.mostInSite("site0")))
         .containsOnly(2);
     assertThat(health.mostInSite("site1")).isEqualTo(1);
+  }
+
+  @Test
+  void balancingKeepsHostsApartAndLeavesDegradedStripesAlone() {
+    List<DiskBalance.Disk> disks =
+        IntStream.range(0, 4)
+            .mapToObj(
+                i -> new DiskBalance.Disk(osd(i).id, 100 << 20, (i == 3 ? 100 : 20 + i) << 20))
+            .toList();
+    Supplier<Optional<Map<Integer, NodeId>>> move =
+        () ->
+            planner()
+                .balance(stripeOn(0, 1, 2), DiskBalance.forShards(disks, 1, 1), osd -> true)
+                .map(RepairPlanner.Repair::targets);
+    assertThat(move.get()).hasValue(Map.of(0, osd(3).id));
+
+    osd(3).host = osd(2).host;
+    assertThat(move.get()).hasValue(Map.of(2, osd(3).id));
+
+    osd(1).state = ShardHost.State.AWAY;
+    assertThat(move.get()).isEmpty();
+  }
+
+  @Test
+  void nearlyAllDisksOfALargeClusterShareARebuild() {
+    IntStream.range(6, 60).forEach(i -> cluster.addOsd());
+    IntStream.range(0, 60).forEach(i -> osd(i).host = "host-" + i / 4);
+    ErasureCode code = new ErasureCode(4, 2);
+    List<List<SimShardOsd>> affected =
+        placements(code).filter(osds -> osds.contains(osd(0))).toList();
+    osd(0).state = ShardHost.State.GONE;
+
+    Set<NodeId> targets = new HashSet<>();
+    for (int i = 1; i <= affected.size(); i++) {
+      int file = i;
+      List<Stripe.Shard> shards =
+          affected.get(i - 1).stream().map(osd -> new Stripe.Shard(osd.id, file)).toList();
+      targets.addAll(
+          planner()
+              .repair(new Stripe(i, code, 1, 4, shards, 0, false))
+              .orElseThrow()
+              .targets()
+              .values());
+    }
+
+    assertThat(affected.stream().flatMap(List::stream).distinct()).hasSizeGreaterThan(54);
+    assertThat(targets).hasSizeGreaterThan(40);
   }
 }

@@ -9,10 +9,15 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.FileScanPage;
+import io.troupe.osd.store.IndexedFiles;
 import io.troupe.testkit.TestConditionPoller;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class OsdDrainerTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -29,6 +35,8 @@ final class OsdDrainerTest {
   private static final class FakeMrcClient implements OsdDrainer.MrcClient {
     final ConcurrentSkipListSet<Long> files = new ConcurrentSkipListSet<>();
     final Map<Long, Integer> asked = new ConcurrentHashMap<>();
+
+    final Set<Long> listed = ConcurrentHashMap.newKeySet();
 
     /** Fixed replies, by inode. */
     final Map<Long, Result<ReplicasStatus>> refused = new ConcurrentHashMap<>();
@@ -64,6 +72,7 @@ final class OsdDrainerTest {
               .filter(f -> f >> PartitionId.INODE_BITS == partition.number())
               .limit(10)
               .toList();
+      listed.addAll(some);
       return Result.ok(
           new FileScanPage(some, some.isEmpty() ? afterInode : some.getLast(), some.size() < 10));
     }
@@ -74,7 +83,7 @@ final class OsdDrainerTest {
       if (refusal != null) {
         return refusal;
       }
-      boolean isDone = asked.merge(file.inode(), 1, Integer::sum) == 3;
+      boolean isDone = asked.merge(file.inode(), 1, Integer::sum) >= 3;
       if (isDone) {
         files.remove(file.inode());
       }
@@ -83,7 +92,17 @@ final class OsdDrainerTest {
   }
 
   private final FakeMrcClient fakeMrcClient = new FakeMrcClient();
-  private final OsdDrainer osdDrainer = new OsdDrainer(fakeMrcClient);
+  private final OsdDrainer osdDrainer = new OsdDrainer(fakeMrcClient, this::indexPage);
+
+  /** The inodes that have data on the OSD. */
+  private final NavigableSet<Long> stored = new ConcurrentSkipListSet<>();
+
+  private List<IndexedFiles.IndexedFile> indexPage(Optional<FileId> last) {
+    return stored.tailSet(last.map(FileId::inode).orElse(0L), false).stream()
+        .limit(10)
+        .map(inode -> new IndexedFiles.IndexedFile(new FileId(VOLUME, inode), 1))
+        .toList();
+  }
 
   @AfterEach
   void end() {
@@ -228,7 +247,7 @@ final class OsdDrainerTest {
     for (long i = 1; i <= 20; i++) {
       fakeMrcClient.refused.put(i, Result.ok(new ReplicasStatus(1, 0, 5)));
     }
-    OsdDrainer impatient = new OsdDrainer(fakeMrcClient, 2);
+    OsdDrainer impatient = new OsdDrainer(fakeMrcClient, this::indexPage, 2);
 
     TestConditionPoller.holds(
         "all others are gone",
@@ -263,5 +282,44 @@ final class OsdDrainerTest {
         .hasValueSatisfying(w -> assertThat(w).contains("no volume"));
     osdDrainer.begin(false);
     assertThat(osdDrainer.blockedReason()).isEmpty();
+  }
+
+  @Test
+  void needsTheMrcsToListOnlyFilesWithoutData() {
+    files(25);
+    stored.addAll(fakeMrcClient.files);
+    stored.remove(7L);
+
+    awaitEmpty();
+
+    assertThat(fakeMrcClient.files).isEmpty();
+    assertThat(fakeMrcClient.listed).containsExactly(7L);
+  }
+
+  @Test
+  void leftoversInTheIndexDoNotHideABlockedFile() {
+    files(3);
+    stored.addAll(List.of(2L, 99L));
+    fakeMrcClient.refused.put(2L, Result.failed(Errno.EIO, "a block is damaged"));
+    fakeMrcClient.refused.put(99L, Result.failed(Errno.ENOENT));
+
+    TestConditionPoller.holds(
+        "one file stays",
+        TIMEOUT,
+        () -> {
+          osdDrainer.begin(true);
+          return osdDrainer.blockedReason().isPresent();
+        });
+
+    assertThat(osdDrainer.blockedReason()).hasValue("/file2: a block is damaged");
+  }
+
+  @Test
+  void aCacheStaysDrainedUntilItStartsAsAnOrdinaryOsd(@TempDir Path objects) throws IOException {
+    new DrainedCacheMarker(objects, true).update(true);
+    assertThat(new DrainedCacheMarker(objects, true).isSet()).isTrue();
+
+    new DrainedCacheMarker(objects, false).update(true);
+    assertThat(new DrainedCacheMarker(objects, true).isSet()).isFalse();
   }
 }

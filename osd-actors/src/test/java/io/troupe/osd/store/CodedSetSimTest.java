@@ -2,10 +2,12 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.osd.coding.CodingSafetyRule;
 import io.troupe.osd.coding.ShardHost;
+import io.troupe.osd.coding.Stripe;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,6 +43,47 @@ class CodedSetSimTest {
   void eachBlockSurvivesTheLossesThatItsCodePromises() {
     SeededSimulationRunner.each(
         SEEDS, seed -> new Simulation(seed, EnumSet.allOf(CodingSafetyRule.class)).go());
+  }
+
+  @Test
+  void balancingKeepsThatPromiseAndEnds() {
+    SeededSimulationRunner.each(
+        SEEDS / 10,
+        seed -> {
+          Simulation simulation = new Simulation(seed, EnumSet.allOf(CodingSafetyRule.class));
+          simulation.set.client.capacityBytes = 1 << 20;
+          simulation.set.addNode();
+          simulation.go();
+        });
+  }
+
+  @Test
+  void shardsMoveToNewOsdsAndThenStay() throws Exception {
+    Simulation simulation = new Simulation(6, EnumSet.allOf(CodingSafetyRule.class));
+    SimCodedSet set = simulation.set;
+    set.concurrently = () -> {};
+    for (int i = 0; i < 100; i++) {
+      simulation.files.write();
+      simulation.files.syncAll();
+    }
+    simulation.requireQuietEnd();
+    set.addNode();
+    SimShardOsd added = set.nodes.getLast().shards;
+    added.host = "new";
+    set.client.capacityBytes = set.client.osds().stream().mapToLong(set.client::usedBytes).sum();
+
+    List<List<Stripe.Shard>> rounds = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      set.advanceTime(DiskBalance.ROUND);
+      set.runCoderUntilIdle();
+      set.client.deliverLate();
+      simulation.requireRedundancy();
+      rounds.add(set.client.files());
+    }
+
+    assertThat(added.files()).isNotEmpty();
+    assertThat(rounds.getLast()).isEqualTo(rounds.get(5));
+    simulation.files.readAll();
   }
 
   @ParameterizedTest

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
@@ -42,6 +43,9 @@ public final class SimShardClient implements ShardClient {
 
   /** What was sent for each file, whatever has become of it. */
   private final Map<Integer, byte[]> sent = new HashMap<>();
+
+  /** The disk size that balancing assumes; 0 turns it off. */
+  long capacityBytes;
 
   boolean dropsMessages;
   long nowNanos;
@@ -104,6 +108,26 @@ public final class SimShardClient implements ShardClient {
                     osd.siteName,
                     osd.recoveryReserveBytes))
         .toList();
+  }
+
+  @Override
+  public DiskBalance startBalancing() {
+    return capacityBytes == 0
+        ? DiskBalance.forShards(List.of(), 1, 0)
+        : DiskBalance.forShards(
+            osds.stream()
+                .filter(osd -> osd.state == ShardHost.State.UP)
+                .map(
+                    osd ->
+                        new DiskBalance.Disk(
+                            osd.id, capacityBytes, capacityBytes / 2 - usedBytes(osd)))
+                .toList(),
+            1,
+            random.nextLong());
+  }
+
+  long usedBytes(SimShardOsd osd) {
+    return osd.files().stream().mapToLong(file -> sent(file).length).sum();
   }
 
   @Override

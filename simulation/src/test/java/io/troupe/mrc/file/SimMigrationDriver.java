@@ -31,6 +31,12 @@ record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
     throw new AssertionError("changes of redundancy are not simulated");
   }
 
+  @Override
+  public CompletionStage<Result<ReplicasStatus>> rebalance(
+      OsdId from, Optional<OsdId> to, long bytes) {
+    return migrateFrom(from);
+  }
+
   /** Starts a migration to an OSD that is not in the file's stripe and has no redirect. */
   @Override
   public CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId from) {

@@ -43,7 +43,7 @@ record DataLocations(Map<OsdId, Set<VolumeId>> volumes, Set<OsdId> unknown) {
             .filter(view::canServe)
             .gather(Gatherers.windowFixed(STORES_AT_ONCE))
             .toList()) {
-      if (ClusterFeature.SAFE_WRITE_BACK.isEnabled(view) && !deadline.hasExpired()) {
+      if (ClusterFeature.DATA_LOCATIONS.isEnabled(view) && !deadline.hasExpired()) {
         volumes.putAll(ask(troupe, group));
       }
     }

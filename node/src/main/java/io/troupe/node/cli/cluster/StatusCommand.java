@@ -51,6 +51,7 @@ public final class StatusCommand implements Callable<Integer> {
           new ArrayList<>(ClusterHealthWarnings.of(view, policies, partitions, coding));
       SpaceReport space = new SpaceReport(view, policies, partitions);
       concerns.addAll(space.warnings());
+      BalanceReport balance = new BalanceReport(view, partitions);
       SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions, coding);
       MaintenanceReport maintenance = new MaintenanceReport(view);
       concerns.addAll(0, maintenance.lines(Instant.now()));
@@ -76,6 +77,8 @@ public final class StatusCommand implements Callable<Integer> {
                     coding.json(),
                     "maintenance",
                     maintenance.json(),
+                    "balance",
+                    balance.json(),
                     "largestDisks",
                     space.json(),
                     "concerns",
@@ -86,6 +89,7 @@ public final class StatusCommand implements Callable<Integer> {
         if (!coding.isEmpty()) {
           System.out.println("erasure codes: " + coding.text());
         }
+        balance.line().ifPresent(System.out::println);
         if (!concerns.isEmpty()) {
           System.out.println();
           concerns.forEach(c -> System.out.println("! " + c));

@@ -163,7 +163,7 @@ public final class SetReplicaCountCommand implements Callable<Integer> {
   private void startRetainedFiles(
       CliConnection troupe, VolumeFileSystem fs, ClusterView view, VolumeId volume)
       throws InterruptedException {
-    if (!ClusterFeature.SAFE_WRITE_BACK.isEnabled(view)) {
+    if (!ClusterFeature.DATA_LOCATIONS.isEnabled(view)) {
       System.err.println(
           "deleted files in snapshots are not changed; run this command again after upgrading all nodes");
       return;

@@ -1,0 +1,73 @@
+package io.troupe.mrc.placement;
+
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.DiskBalance;
+import io.troupe.actors.directory.HostRule;
+import io.troupe.actors.directory.PlacementScope;
+import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.ReplicaSetBound;
+import io.troupe.actors.directory.SiteList;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.mrc.placement.PlacementCandidates.Candidate;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Selects the stores to which balancing may move a file. Unlike a new file, it can wait, so there
+ * is no last resort. Pure.
+ */
+public final class RebalanceTargets {
+  private RebalanceTargets() {}
+
+  /** Returns the OSD that the source has chosen, if the volume's policy allows it. */
+  public static List<Candidate> osd(PlacementCandidates candidates, OsdId chosen) {
+    return candidates.list(1).stream().filter(c -> c.osd().equals(chosen)).toList();
+  }
+
+  /**
+   * Returns the healthy sets that protect data as well as the source, and that the file would
+   * neither make oversized nor leave short of space.
+   *
+   * @param candidates those of the source's placement policy
+   */
+  public static List<Candidate> sets(
+      PlacementCandidates candidates, ReplicaSet source, long bytes) {
+    ClusterView view = candidates.view();
+    ReplicaSetBound bound = new ReplicaSetBound(view);
+    HostRule hosts =
+        HostRule.of(
+            view,
+            candidates.weights()::allows,
+            PlacementScope.sitesOf(candidates.policies(), candidates.placement()));
+    Set<NodeId> usable =
+        DiskBalance.usableDisks(view).stream()
+            .map(DiskBalance.Disk::osd)
+            .filter(osd -> candidates.weights().allows(osd) && !view.isInMaintenance(osd))
+            .collect(Collectors.toSet());
+    Map<OsdId, Long> bounds =
+        view.sets().stream()
+            .filter(set -> set.number() != source.number() && set.keepers().isSettled())
+            .filter(set -> !bound.isFull(set) && bytes <= bound.bytes(set))
+            .filter(
+                set -> usable.containsAll(set.replicas()) && hosts.overloadedHosts(set).isEmpty())
+            .filter(set -> sites(candidates, set).containsAll(sites(candidates, source)))
+            .collect(Collectors.toMap(ReplicaSet::osd, bound::bytes));
+    return candidates.list(source.redundancy().number()).stream()
+        .filter(c -> c.freeBytes() - bytes > bounds.getOrDefault(c.osd(), Long.MAX_VALUE))
+        .toList();
+  }
+
+  /** Returns those of the policy's sites in which a set has a replica. */
+  private static Set<String> sites(PlacementCandidates candidates, ReplicaSet set) {
+    List<String> named = SiteList.inPlacement(candidates.placement()).names();
+    return named.isEmpty()
+        ? Set.of()
+        : set.replicas().stream()
+            .map(candidates.policies()::siteOf)
+            .filter(named::contains)
+            .collect(Collectors.toSet());
+  }
+}
