@@ -30,7 +30,7 @@ public record ClusterPolicies(
   public ClusterPolicies {
     nodes = List.copyOf(nodes);
     volumes = List.copyOf(volumes);
-    sets = List.copyOf(sets);
+    sets = KeyedList.ofSetPolicies(sets);
   }
 
   /** Returns a node's labels and plug-ins. */
@@ -65,12 +65,7 @@ public record ClusterPolicies(
 
   /** Returns a set's placement policy; empty for the default. */
   public String placementOfSet(int set) {
-    for (OfSet s : sets) {
-      if (s.set() == set) {
-        return s.placement();
-      }
-    }
-    return "";
+    return KeyedList.ofSetPolicies(sets).find(set).map(OfSet::placement).orElse("");
   }
 
   /** Returns the sites of a volume's partition or of a replica set's log. */

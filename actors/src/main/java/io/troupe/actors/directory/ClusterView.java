@@ -39,19 +39,14 @@ public record ClusterView(
           List.of());
 
   public ClusterView {
-    services = List.copyOf(services);
+    services = KeyedList.ofNodes(services);
     volumes = List.copyOf(volumes);
     protocol = Math.max(protocol, ProtocolVersions.FIRST);
-    sets = List.copyOf(sets);
+    sets = KeyedList.ofSets(sets);
   }
 
   public Optional<RegisteredNode> service(NodeId node) {
-    for (RegisteredNode s : services) {
-      if (s.record().node().equals(node)) {
-        return Optional.of(s);
-      }
-    }
-    return Optional.empty();
+    return KeyedList.ofNodes(services).find(node);
   }
 
   /** Whether the node is registered and online. */
@@ -158,12 +153,7 @@ public record ClusterView(
   }
 
   public Optional<ReplicaSet> set(int number) {
-    for (ReplicaSet s : sets) {
-      if (s.number() == number) {
-        return Optional.of(s);
-      }
-    }
-    return Optional.empty();
+    return KeyedList.ofSets(sets).find(number);
   }
 
   /** Returns the replica sets of which a node is a current or future member. */

@@ -180,6 +180,12 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
     }
   }
 
+  /** Serializes and compresses an object. Releases before 0.4 cannot read the result. */
+  public byte[] toCompressedBinary(Object o) {
+    byte[] bytes = toBinary(o);
+    return bytes[0] == CompressedFormat.MARKER ? bytes : CompressedFormat.encode(bytes);
+  }
+
   private void write(PooledKryo w, Object o) {
     w.out.reset();
     w.out.writeByte(SerializationFormat.NEWEST.number());
@@ -190,6 +196,11 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
       throw new SerializationException("not registered with Kryo: " + e.getMessage(), e);
     } catch (KryoException e) {
       throw new SerializationException("cannot serialize " + o.getClass().getName(), e);
+    }
+    if (CompressedFormat.isNeeded(o, w.out.position())) {
+      byte[] compressed = CompressedFormat.encode(w.out.toBytes());
+      w.out.reset();
+      w.out.writeBytes(compressed);
     }
   }
 
@@ -205,6 +216,9 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   public Object fromBinaryJava(byte[] bytes, @Nullable Class<?> manifest) {
     if (bytes.length == 0) {
       throw new SerializationException("cannot deserialize an empty message");
+    }
+    if (bytes[0] == CompressedFormat.MARKER) {
+      return fromBinaryJava(CompressedFormat.decode(bytes, MAX_BUFFER_BYTES), manifest);
     }
     return switch (SerializationFormat.of(bytes[0])) {
       case WITH_LENGTHS -> {

@@ -13,10 +13,21 @@ final class ReplicaSetLister {
   /** Later sets have higher numbers. Negative until the first listing. */
   private int newestAtStart = -1;
 
+  private List<ReplicaSet> listed = List.of();
+  private List<GroupMembershipReconciler.CatalogEntry> entries = List.of();
+
   List<GroupMembershipReconciler.CatalogEntry> of(List<ReplicaSet> sets) {
     if (newestAtStart < 0) {
       newestAtStart = sets.stream().mapToInt(ReplicaSet::number).max().orElse(0);
     }
+    if (!sets.equals(listed)) {
+      entries = entriesOf(sets);
+    }
+    listed = sets;
+    return entries;
+  }
+
+  private List<GroupMembershipReconciler.CatalogEntry> entriesOf(List<ReplicaSet> sets) {
     return sets.stream()
         .map(
             s ->

@@ -190,9 +190,9 @@ final class CatalogMembershipUpdates {
 
   private static ClusterCatalogState reported(
       ClusterCatalogState state, int number, PartitionStatus p) {
-    return state.sets().stream()
-        .filter(s -> s.number() == number && s.keepers().view() < p.view())
-        .findFirst()
+    return state
+        .set(number)
+        .filter(s -> s.keepers().view() < p.view())
         .map(
             s ->
                 state.with(
@@ -209,10 +209,10 @@ final class CatalogMembershipUpdates {
    */
   private static ClusterCatalogState markInitialized(
       ClusterCatalogState state, int number, PartitionStatus p) {
-    return state.sets().stream()
-        .filter(s -> s.number() == number && s.begins())
+    return state
+        .set(number)
+        .filter(ReplicaSet::begins)
         .filter(s -> p.members().stream().anyMatch(MemberStatus::isCompleteReplica))
-        .findFirst()
         .map(s -> state.with(List.of(s.beginning(false))))
         .orElse(state);
   }

@@ -8,7 +8,6 @@ import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
@@ -31,18 +30,14 @@ import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.joining.FencedNodes;
-import io.troupe.sharding.reachability.BrokenLinks;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -92,6 +87,13 @@ final class ClusterCatalogBehavior
   private final SiteDistanceTable distances;
 
   private final PartitionLifecycleRequester work;
+  private final MasterReportHandler masterReports;
+  private final CatalogFormat format;
+
+  /** The records after the last write. If a write fails, the entity stops and reads them again. */
+  private Map<String, CatalogFormat.Entry> records = Map.of();
+
+  private boolean hasOverflow;
   private boolean opened;
 
   ClusterCatalogBehavior(
@@ -116,6 +118,8 @@ final class ClusterCatalogBehavior
     this.masterBalancer = new MasterBalancer(limits.balanceInterval(), clock.instant());
     this.distances = new SiteDistanceTable(ClusterViewCache.get(context.getSystem()).distances());
 
+    this.masterReports = new MasterReportHandler(core.liveness, masterBalancer);
+    this.format = CatalogFormat.install(context.getSystem());
     this.leadership = leadership;
     this.clock = clock;
     this.time = new JumpFilteringClock(clock, limits.offlineAfter());
@@ -132,12 +136,17 @@ final class ClusterCatalogBehavior
     return new SnapshotAdapter<>() {
       @Override
       public Object toJournal(ClusterCatalogState state) {
-        return new Fenced(leadership.epoch().number(), state);
+        CatalogFormat.Write write = format.encode(state, records);
+        records = write.records();
+        hasOverflow = !write.isComplete();
+        return new Fenced(leadership.epoch().number(), write.value());
       }
 
       @Override
       public ClusterCatalogState fromJournal(Object stored) {
-        return ClusterCatalogState.read(stored);
+        CatalogFormat.Stored catalog = (CatalogFormat.Stored) stored;
+        records = catalog.records();
+        return catalog.state();
       }
     };
   }
@@ -281,6 +290,9 @@ final class ClusterCatalogBehavior
 
   private Effect<ClusterCatalogState> retry(ClusterCatalogState state, Retry command) {
     state.volumes().forEach(work::ask);
+    if (hasOverflow) {
+      return Effect().persist(state);
+    }
     Optional<ClusterCatalogState> withNewMembers =
         CatalogMembershipUpdates.reported(state, leadership.group().status());
     if (withNewMembers.isPresent()) {
@@ -581,33 +593,9 @@ final class ClusterCatalogBehavior
 
   private Effect<ClusterCatalogState> onMasterReport(
       ClusterCatalogState state, DirServiceCommand.ReportPartitions report) {
-    Instant now = time.instant();
-    masterBalancer.reported(report.partitions(), now);
-    masterBalancer.declined(report.master(), report.declined(), now);
-    boolean isInMaintenance = state.nodesInMaintenance().contains(report.master());
-    BrokenLinks links =
-        new BrokenLinks(state.services().stream().map(s -> core.liveness.status(s, now)).toList());
-    Set<NodeId> online = new HashSet<>(core.liveness.masterCandidates(state, now));
-    // A master with a broken link is still better than one that is about to stop.
-    online.removeIf(node -> !isInMaintenance && links.isSuspect(node));
-    Set<PartitionId> inReport =
-        report.partitions().stream().map(PartitionStatus::partition).collect(Collectors.toSet());
     PendingLeadershipTransfers answer =
-        new PendingLeadershipTransfers(
-            isInMaintenance || links.isSuspect(report.master())
-                ? masterBalancer.evacuationsFor(
-                    state.policies(),
-                    report.partitions(),
-                    state.unreplicatedPartitionCounts(),
-                    online::contains,
-                    now)
-                : masterBalancer.handoversFor(
-                    state.policies(),
-                    report.master(),
-                    inReport::contains,
-                    state.unreplicatedPartitionCounts(),
-                    online::contains,
-                    now));
+        masterReports.answer(
+            state, report.master(), report.partitions(), report.declined(), time.instant());
     Optional<ClusterCatalogState> changed =
         CatalogMembershipUpdates.reported(state, report.partitions());
     return changed.isEmpty()

@@ -2,6 +2,7 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.KeyedList;
 import io.troupe.actors.directory.NodePolicies;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
@@ -84,7 +85,7 @@ public record ClusterCatalogState(
     services = List.copyOf(services);
     volumes = List.copyOf(volumes);
     protocol = Math.max(protocol, ProtocolVersions.FIRST);
-    sets = List.copyOf(sets);
+    sets = KeyedList.ofSets(sets);
     draining = List.copyOf(draining);
     maintenance = List.copyOf(maintenance);
     replaceable = List.copyOf(replaceable);
@@ -245,10 +246,15 @@ public record ClusterCatalogState(
     return volumes.stream().filter(v -> v.id().equals(id)).findFirst();
   }
 
+  Optional<ReplicaSet> set(int number) {
+    return KeyedList.ofSets(sets).find(number);
+  }
+
   /** Adds or replaces replica sets. */
   ClusterCatalogState with(List<ReplicaSet> changed) {
     List<ReplicaSet> next = new ArrayList<>(sets);
-    next.removeIf(s -> changed.stream().anyMatch(c -> c.number() == s.number()));
+    KeyedList<ReplicaSet> replaced = KeyedList.ofSets(changed);
+    next.removeIf(s -> replaced.find(s.number()).isPresent());
     next.addAll(changed);
     return new ClusterCatalogState(
         services,

@@ -4,6 +4,7 @@ import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ClusterViewDelta;
+import io.troupe.actors.directory.KeyedList;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.ProtocolVersions;
@@ -58,6 +59,10 @@ final class ClusterViewDeltaTracker {
   private int protocol = ProtocolVersions.FIRST;
   private ViewVersion version = ViewVersion.NONE;
   private int numberOfServices;
+
+  /** Nearly always the same list as at the next update, which makes their comparison free. */
+  private List<ReplicaSet> lastSets = List.of();
+
   private ClusterPolicies policies = ClusterPolicies.NONE;
 
   /** The number of the version at which the policies last changed. */
@@ -90,7 +95,8 @@ final class ClusterViewDeltaTracker {
     dirGroup = nowDirGroup;
     protocol = nowProtocol;
     changed |= services.update(nowServices, next);
-    changed |= sets.update(nowSets, next);
+    changed |= !nowSets.equals(lastSets) && sets.update(nowSets, next);
+    lastSets = KeyedList.ofSets(nowSets);
     if (volumes.update(nowVolumes, next) || changed) {
       version = new ViewVersion(version.incarnation(), next);
     }
@@ -178,6 +184,7 @@ final class ClusterViewDeltaTracker {
     private final Map<K, Versioned<V>> all = new LinkedHashMap<>();
 
     private int tombstones;
+    private long changedAt;
 
     /** The version at which tombstones were last purged. */
     private long purgedUpTo;
@@ -216,6 +223,7 @@ final class ClusterViewDeltaTracker {
         }
         purgeTombstones(number);
       }
+      changedAt = changed ? number : changedAt;
       return changed;
     }
 
@@ -228,6 +236,9 @@ final class ClusterViewDeltaTracker {
     }
 
     List<V> changedAfter(long number) {
+      if (changedAt <= number) {
+        return List.of();
+      }
       List<V> changed = new ArrayList<>();
       for (Versioned<V> t : all.values()) {
         if (t.number() > number) {

@@ -10,5 +10,8 @@ public final class DirServiceKryoRegistrations implements KryoRegistrations {
     registrar.add(431, DirServiceBootstrapActor.Standing.class);
     registrar.add(432, ClusterCatalogState.class);
     registrar.add(433, ClusterCatalogState.MaintenanceWindow.class);
+    registrar.add(434, CatalogFormat.Head.class);
+    registrar.add(435, CatalogFormat.Entry.class);
+    registrar.add(436, CatalogFormat.Overflow.class);
   }
 }

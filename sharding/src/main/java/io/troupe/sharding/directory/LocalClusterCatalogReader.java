@@ -91,13 +91,14 @@ public final class LocalClusterCatalogReader {
   }
 
   private static Optional<ClusterCatalogState> read(ActorSystem<?> system) {
+    var unused = CatalogFormat.install(system);
     String plugin = system.settings().config().getString("pekko.persistence.state.plugin");
     DurableStateStore<?> store =
         DurableStateStoreRegistry.get(system.classicSystem())
             .getDurableStateStoreFor(DurableStateStore.class, plugin);
     return await(store.getObject(DirServiceEntity.PERSISTENCE_ID), LIMIT)
         .value()
-        .map(ClusterCatalogState::read);
+        .map(stored -> ((CatalogFormat.Stored) stored).state());
   }
 
   /**

@@ -60,6 +60,11 @@ final class MasterBalancer {
   private static final int QUICK_RETURN_ATTEMPTS = 12;
   private static final Duration SLOW_RETURN_INTERVAL = Duration.ofMinutes(2);
 
+  /** A cluster with more groups than this moves masters proportionally more often. */
+  private static final int GROUPS_PER_MOVE = 32;
+
+  private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(500);
+
   private record Report(PartitionStatus status, Instant at) {
     boolean isOlderThan(Duration age, Instant now) {
       return now.isAfter(at.plus(age));
@@ -72,6 +77,9 @@ final class MasterBalancer {
   private final Duration interval;
 
   private final Map<PartitionId, Report> reports = new HashMap<>();
+
+  /** The same reports by master, so that answering one costs no pass over all. */
+  private final Map<NodeId, Map<PartitionId, Report>> byMaster = new HashMap<>();
 
   /**
    * The last reported size of each set, kept because a new or departing master does not know it.
@@ -135,9 +143,11 @@ final class MasterBalancer {
   private final Map<NodeId, Instant> restarted = new HashMap<>();
 
   private Instant nextAt;
+  private Instant expiredAt;
 
   MasterBalancer(Duration interval, Instant now) {
     this.interval = interval;
+    this.expiredAt = now;
     this.nextAt = now.plus(interval);
   }
 
@@ -167,7 +177,11 @@ final class MasterBalancer {
                   && !before.isOlderThan(REPORT_TTL, now)
               ? before
               : new Report(p, now);
+      if (before != null) {
+        reportsOf(before.status().master()).remove(p.partition());
+      }
       reports.put(p.partition(), newest);
+      reportsOf(newest.status().master()).put(p.partition(), newest);
       if (p.bytes() > 0) {
         bytes.put(p.partition(), p.bytes());
       }
@@ -191,7 +205,12 @@ final class MasterBalancer {
     }
     resignations.keySet().removeIf(r -> r.master().equals(node));
     // Forget the node's reports, so that its successors' first reports record no resignation.
-    reports.values().removeIf(r -> r.status().master().equals(node));
+    reports.keySet().removeAll(reportsOf(node).keySet());
+    byMaster.remove(node);
+  }
+
+  private Map<PartitionId, Report> reportsOf(NodeId master) {
+    return byMaster.computeIfAbsent(master, _ -> new HashMap<>());
   }
 
   /** Records that a node does not want to be master of these partitions now. */
@@ -204,8 +223,12 @@ final class MasterBalancer {
     }
   }
 
-  /** Drops expired state and returns the recent reports. */
-  List<PartitionStatus> currentReports(Instant now) {
+  private void expire(Instant now) {
+    expiredAt = now;
+    byMaster
+        .values()
+        .forEach(own -> own.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now)));
+    byMaster.values().removeIf(Map::isEmpty);
     reports.values().removeIf(r -> r.isOlderThan(REPORT_RETENTION, now));
     manualMoves.values().removeIf(a -> now.isAfter(a.until()));
     lastReturns.values().removeIf(r -> now.isAfter(r.retryAt().plus(REPORT_RETENTION)));
@@ -214,6 +237,11 @@ final class MasterBalancer {
     manualCooldowns.values().removeIf(now::isAfter);
     resignations.values().removeIf(b -> now.isAfter(b.last().plus(RESIGNATION_BACKOFF)));
     pendingHandovers.keySet().retainAll(reports.keySet());
+  }
+
+  /** Drops expired state and returns the recent reports. */
+  List<PartitionStatus> currentReports(Instant now) {
+    expire(now);
     List<PartitionStatus> recent =
         reports.values().stream()
             .filter(r -> !r.isOlderThan(REPORT_TTL, now))
@@ -250,9 +278,14 @@ final class MasterBalancer {
       Map<NodeId, Long> unreplicatedCounts,
       Predicate<NodeId> online,
       Instant now) {
+    if (now.isAfter(expiredAt.plus(EXPIRY_INTERVAL))) {
+      expire(now);
+    }
     List<PartitionStatus> own =
-        currentReports(now).stream()
-            .filter(p -> p.master().equals(master) && isInReport.test(p.partition()))
+        reportsOf(master).values().stream()
+            .filter(r -> !r.isOlderThan(REPORT_TTL, now))
+            .map(Report::status)
+            .filter(p -> isInReport.test(p.partition()))
             .toList();
     List<LeadershipTransferRequest> handovers = new ArrayList<>();
     for (PartitionStatus p : own) {
@@ -279,7 +312,8 @@ final class MasterBalancer {
       balance(policies, own, masterCounts(unreplicatedCounts), online)
           .ifPresent(
               h -> {
-                nextAt = now.plus(interval);
+                nextAt =
+                    now.plus(interval.dividedBy(Math.max(1, reports.size() / GROUPS_PER_MOVE)));
                 cooldowns.put(h.partition(), until); // extended once the hand-over succeeds
                 handovers.add(h);
               });
@@ -327,10 +361,14 @@ final class MasterBalancer {
    */
   private Map<NodeId, Long> masterCounts(Map<NodeId, Long> unreplicatedCounts) {
     Map<NodeId, Long> counts = new HashMap<>(unreplicatedCounts);
-    reports.forEach(
-        (partition, report) -> {
-          PendingHandover t = pendingHandovers.get(partition);
-          counts.merge(t == null ? report.status().master() : t.to(), 1L, Long::sum);
+    byMaster.forEach((master, own) -> counts.merge(master, (long) own.size(), Long::sum));
+    pendingHandovers.forEach(
+        (partition, handover) -> {
+          Report report = reports.get(partition);
+          if (report != null) {
+            counts.merge(report.status().master(), -1L, Long::sum);
+            counts.merge(handover.to(), 1L, Long::sum);
+          }
         });
     return counts;
   }

@@ -148,6 +148,9 @@ public final class GroupMembershipReconciler {
   /** Since when each group has been absent from the catalog. */
   private final Map<PartitionId, Instant> missingSince = new HashMap<>();
 
+  private List<CatalogEntry> allGroups = List.of();
+  private List<CatalogEntry> ownGroups = List.of();
+
   private GroupMembershipReconciler(
       ActorContext<Command> context,
       ClusterViewCache dirViewCache,
@@ -254,7 +257,7 @@ public final class GroupMembershipReconciler {
     }
     Set<PartitionId> listed = new HashSet<>();
     boolean complete = true;
-    for (CatalogEntry l : groupAdapter.catalogGroups(view)) {
+    for (CatalogEntry l : ownGroups(view)) {
       listed.add(l.id());
       ReplicationGroupHandle group = members.get(l.id());
       if (group != null) {
@@ -275,6 +278,19 @@ public final class GroupMembershipReconciler {
         reconcile(id, Optional.empty(), isConfirmedRemoved(id), false);
       }
     }
+  }
+
+  /** The few groups of the catalog that this node belongs to, or has state of. */
+  private List<CatalogEntry> ownGroups(ClusterView view) {
+    List<CatalogEntry> all = groupAdapter.catalogGroups(view);
+    if (!all.equals(allGroups)) {
+      ownGroups =
+          all.stream()
+              .filter(g -> stages.containsKey(g.id()) || g.record().keepers().contains(self))
+              .toList();
+    }
+    allGroups = all;
+    return ownGroups;
   }
 
   private boolean isJoinedIfAssigned(PartitionId id, PartitionRecord record) {

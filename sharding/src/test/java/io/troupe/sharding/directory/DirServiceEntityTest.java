@@ -431,7 +431,7 @@ final class DirServiceEntityTest {
     kit.stop(directory);
     DurableStateUpdateStore<Object> store = store();
     GetObjectResult<Object> now = store.getObject("Directory").toCompletableFuture().join();
-    ClusterCatalogState state = (ClusterCatalogState) now.value().orElseThrow();
+    ClusterCatalogState state = ((CatalogFormat.Stored) now.value().orElseThrow()).state();
 
     store
         .upsertObject(

@@ -73,7 +73,7 @@ final class DurableStateStorage {
 
   private Optional<StateMapping> mappingOf(String id) {
     int end = id.indexOf('|');
-    return end < 0 ? Optional.empty() : Optional.ofNullable(mappings.get(id.substring(0, end)));
+    return Optional.ofNullable(mappings.get(end < 0 ? id : id.substring(0, end)));
   }
 
   /** Reads a state after the id's in-flight operations complete. */

@@ -85,8 +85,9 @@ public final class LsmStores implements Extension {
   }
 
   /**
-   * Maps the durable states with the ids {@code entityType|...} onto records of {@link #store}.
-   * Call it before such an entity starts. It replaces an earlier mapping of that type.
+   * Maps the durable states with the ids {@code entityType} and {@code entityType|...} onto records
+   * of {@link #store}. Call it before such an entity starts. It replaces an earlier mapping of that
+   * type.
    */
   public void mapStates(String entityType, StateMapping mapping) {
     shared(settings.getString("directory")).durableStateStorage().map(entityType, mapping);
