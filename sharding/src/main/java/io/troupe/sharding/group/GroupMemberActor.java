@@ -319,6 +319,7 @@ final class GroupMemberActor {
         dirViewCache.distanceTo(Stream.concat(members.stream(), wanted.stream()).toList());
     lease.setDistance(distance);
     a.member().setDelayAllowance(distance.allowance().toNanos());
+    a.member().limitLog(group.maxLogBytes());
     a.member().tick();
     if (group.isWitness(a.self()) && lease.mastership().isValid(Instant.now())) {
       stepDown(a); // it won the lease before it knew its role

@@ -206,7 +206,10 @@ public final class GroupMembershipReconciler {
         command -> {
           switch (command) {
             case Tick l -> reconcile(dirViewCache.view());
-            case Report r -> report(replyTo);
+            case Report r -> {
+              report(replyTo);
+              limitLogs();
+            }
             case HandoversRequested(PendingLeadershipTransfers handovers) ->
                 handovers
                     .all()
@@ -442,6 +445,15 @@ public final class GroupMembershipReconciler {
       entities.tell(
           new DirServiceCommand.ReportPartitions(
               self, page(served, from), replyTo, page(declined, from)));
+    }
+  }
+
+  private void limitLogs() {
+    if (groupAdapter.kind() == DamagedGroupMemberTracker.Kind.SETS) {
+      long diskBytes =
+          dirViewCache.view().service(self).map(s -> s.record().capacityBytes()).orElse(0L);
+      long each = SetLogBudget.bytesPerSet(members.size(), diskBytes);
+      members.values().forEach(group -> group.limitLog(each));
     }
   }
 

@@ -54,6 +54,7 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
 
   private volatile BackfillProgress backfillProgress = (node, member) -> 100;
 
+  private volatile long maxLogBytes = Long.MAX_VALUE;
   private volatile LongSupplier bytes = () -> 0;
   private volatile FileCounter fileCounter = wanted -> Optional.empty();
   private volatile Optional<Consumer<NodeId>> beforeHandOver = Optional.empty();
@@ -191,6 +192,14 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
 
   long bytes() {
     return bytes.getAsLong();
+  }
+
+  void limitLog(long maxBytes) {
+    maxLogBytes = maxBytes;
+  }
+
+  long maxLogBytes() {
+    return maxLogBytes;
   }
 
   /** Counts the files that a group stores. */

@@ -11,12 +11,17 @@ import java.util.TreeMap;
  */
 final class LogEntryCache {
 
-  private final long maxBytes;
+  private long maxBytes;
   private final TreeMap<Long, ReplicatedLogEntry> entries = new TreeMap<>();
   private long bytes;
 
   LogEntryCache(long maxBytes) {
     this.maxBytes = maxBytes;
+  }
+
+  /** Takes effect with the next {@link #trim}. */
+  void resize(long newMaxBytes) {
+    maxBytes = newMaxBytes;
   }
 
   /** Adds the next entry. */

@@ -26,11 +26,15 @@ final class LogSizeTracker {
     }
   }
 
-  private final LogRetentionLimits limits;
+  private LogRetentionLimits limits;
   private final ArrayDeque<Bucket> buckets = new ArrayDeque<>();
 
   LogSizeTracker(LogRetentionLimits limits) {
     this.limits = limits;
+  }
+
+  void limitBytes(long bytes) {
+    limits = new LogRetentionLimits(limits.entries(), bytes);
   }
 
   /** An entry was added at the end. */

@@ -51,6 +51,10 @@ final class LogTrimmer {
     this.inputs = inputs;
   }
 
+  void limitBytes(long bytes) {
+    sizes.limitBytes(bytes);
+  }
+
   /** Trims the log if necessary, after the entries up to the index were applied. */
   void applied(long index) {
     if (!committer.isIdle() || index < recheckAt) {

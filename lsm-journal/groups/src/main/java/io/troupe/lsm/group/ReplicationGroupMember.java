@@ -559,6 +559,16 @@ public final class ReplicationGroupMember implements AutoCloseable {
     }
   }
 
+  /**
+   * Keeps less of the log than the settings allow: on disk from the next entry on, and an eighth of
+   * that in memory.
+   */
+  public void limitLog(long bytes) {
+    trim.limitBytes(Math.min(bytes, settings.limits().bytes()));
+    logEntryCache.resize(Math.min(bytes / 8, settings.cacheBytes()));
+    logEntryCache.trim(persist.pendingFrom());
+  }
+
   private void persisted(long ticket) {
     logEntryCache.trim(persist.pendingFrom());
     input(new ReplicatedLogInput.Persisted(ticket));
