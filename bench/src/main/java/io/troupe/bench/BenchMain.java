@@ -1,5 +1,7 @@
 package io.troupe.bench;
 
+import io.troupe.bench.age.AgeBench;
+import io.troupe.bench.age.ColdStartBench;
 import io.troupe.bench.codes.ErasureCodeBench;
 import io.troupe.bench.datareplication.DataReplicationBench;
 import io.troupe.bench.engine.LsmCommitBench;
@@ -50,6 +52,8 @@ import picocli.CommandLine.Command;
       ErasureCodeBench.class,
       WanBench.class,
       ScaleBench.class,
+      AgeBench.class,
+      ColdStartBench.class,
       SmbConformanceBench.class,
       FaultInjectionBench.class
     })

@@ -94,6 +94,7 @@ public final class BenchCluster implements AutoCloseable {
   private final List<BenchNodeProcess> gateways = new ArrayList<>();
   private final List<Path> mounts = new ArrayList<>();
   private final List<String> seeds = new ArrayList<>();
+  private final List<String> commonSettings = new ArrayList<>();
   private @Nullable BenchSupervisedMount supervisedMount;
   private int nextPort = FIRST_PORT;
 
@@ -142,7 +143,8 @@ public final class BenchCluster implements AutoCloseable {
     return withoutNodes(Layout.CUSTOM, true, root);
   }
 
-  private static BenchCluster withoutNodes(Layout layout, boolean isSecured, Path root)
+  /** Like {@link #withoutNodes(Path)}, with the process settings of a layout. */
+  public static BenchCluster withoutNodes(Layout layout, boolean isSecured, Path root)
       throws IOException {
     String prefix = "troupe-" + ProcessHandle.current().pid() + "-";
     ClusterCleanupWatchdog watchdog = ClusterCleanupWatchdog.start(prefix, root);
@@ -186,6 +188,18 @@ public final class BenchCluster implements AutoCloseable {
    */
   public void addNodes(List<NodePlan> plans) throws IOException, InterruptedException {
     boolean bootstraps = isSecured && seeds.isEmpty();
+    List<BenchNodeProcess> nodes = defineNodes(plans);
+    if (bootstraps) {
+      bootstrapAuthority(nodes.getFirst());
+      start(nodes.subList(1, nodes.size()));
+      nodes.getFirst().awaitRunning();
+    } else {
+      start(nodes);
+    }
+  }
+
+  /** Like {@link #addNodes}, but the caller starts the nodes. */
+  public List<BenchNodeProcess> defineNodes(List<NodePlan> plans) {
     for (int i = 0; i < plans.size() && plans.get(i).hasRole("dir"); i++) {
       seeds.add(plans.get(i).host().address() + ":" + (nextPort + i));
     }
@@ -200,13 +214,32 @@ public final class BenchCluster implements AutoCloseable {
         osds.add(node);
       }
     }
-    if (bootstraps) {
-      bootstrapAuthority(nodes.getFirst());
-      start(nodes.subList(1, nodes.size()));
-      nodes.getFirst().awaitRunning();
-    } else {
-      start(nodes);
-    }
+    return nodes;
+  }
+
+  /** Forgets a lost node, so that no later command or start names it. */
+  public void forget(BenchNodeProcess node) {
+    metadata.remove(node);
+    osds.remove(node);
+    seeds.remove(node.address());
+  }
+
+  /** Creates a file system in {@link #disposable}, and mounts it below the root directory. */
+  public LoopDisk addDisk(Path mountPoint, long bytes) throws IOException {
+    return LoopDisk.create(
+        shell, Files.createTempFile(disposable(), "disk", ".img"), mountPoint, bytes);
+  }
+
+  /** Gives all further processes a substitute for /dev/shm, so that killed ones leave nothing. */
+  public void usePrivateSharedMemory() throws IOException {
+    Path directory = Files.createDirectory(root.resolve("shm"));
+    shell.run(List.of("mount", "-t", "tmpfs", "none", directory.toString()));
+    commonSettings.add("-Dtroupe.stream.directory=" + directory);
+  }
+
+  /** Returns a directory for large files, which is deleted however this process ends. */
+  public Path disposable() throws IOException {
+    return Files.createDirectories(root.resolve(ClusterCleanupWatchdog.DISPOSABLE));
   }
 
   /**
@@ -233,7 +266,8 @@ public final class BenchCluster implements AutoCloseable {
         : "-Dtroupe.security=none";
   }
 
-  private VirtualNetwork.Host host(String process) throws IOException {
+  /** Returns the host of a process, and connects it to the switch if it is new. */
+  public VirtualNetwork.Host host(String process) throws IOException {
     String name = layout == Layout.FOR_FAULTS ? process : "host";
     VirtualNetwork.Host host = hosts.get(name);
     if (host == null) {
@@ -258,9 +292,19 @@ public final class BenchCluster implements AutoCloseable {
     arguments.addAll(List.of("--roles", plan.roles(), "--data", root.resolve(name).toString()));
     int port = nextPort++;
     arguments.addAll(List.of("--host", plan.host().address(), "--port", Integer.toString(port)));
-    seeds.forEach(seed -> arguments.addAll(List.of("--seed", seed)));
+
+    arguments.addAll(commonSettings);
     arguments.addAll(plan.arguments());
-    return new BenchNodeProcess(shell, name, plan.host(), port, root, arguments);
+    return new BenchNodeProcess(
+        shell,
+        name,
+        plan.host(),
+        port,
+        root,
+        () ->
+            Stream.concat(
+                    arguments.stream(), seeds.stream().flatMap(seed -> Stream.of("--seed", seed)))
+                .toList());
   }
 
   /** Creates a client process outside the cluster. */
@@ -269,7 +313,8 @@ public final class BenchCluster implements AutoCloseable {
     List<String> arguments = JvmCommandLine.build(subcommand.getFirst(), isShortLived);
     arguments.addAll(subcommand);
     arguments.addAll(clientOptions(host));
-    return new BenchNodeProcess(shell, name, host, 0, root, arguments);
+    arguments.addAll(commonSettings);
+    return new BenchNodeProcess(shell, name, host, 0, root, () -> arguments);
   }
 
   private List<String> clientOptions(VirtualNetwork.Host host) {
@@ -339,6 +384,19 @@ public final class BenchCluster implements AutoCloseable {
     return new TemporaryMount(mount, process);
   }
 
+  /** Mounts all backups of a destination until the result is closed. */
+  public TemporaryMount mountBackups(Path destination) throws IOException, InterruptedException {
+    Path mount = Files.createDirectories(root.resolve("mount-backups"));
+    BenchNodeProcess process =
+        client(
+            "mount-backups",
+            metadata.getFirst().host(),
+            true,
+            List.of("mount", "--backup", destination.toString(), mount.toString()));
+    start(List.of(process));
+    return new TemporaryMount(mount, process);
+  }
+
   /** Mounts a volume through a new gateway node, and returns the mount point. */
   public Path mountByNode(String volume) throws IOException, InterruptedException {
     Path mount = nextMount();
@@ -390,7 +448,13 @@ public final class BenchCluster implements AutoCloseable {
     BenchNodeProcess command =
         client(subcommand[0], metadata.getFirst().host(), true, List.of(subcommand));
     long from = command.logLength();
-    command.runToEnd();
+    try {
+      command.runToEnd();
+    } catch (IllegalStateException e) {
+      throw new IllegalStateException(
+          "troupe " + String.join(" ", subcommand) + " failed: " + command.logFrom(from).strip(),
+          e);
+    }
     return command.logFrom(from);
   }
 

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class BenchNodeProcess {
   private static final long START_SECONDS = 300;
   private static final long STOP_SECONDS = 60;
-  private static final Pattern RUNS = Pattern.compile("is running|is mounted on");
+  private static final Pattern RUNS = Pattern.compile("is running|(is|are) mounted on");
 
   private final ShellProcessLauncher shell;
   private final String name;
@@ -31,14 +32,15 @@ public final class BenchNodeProcess {
   private final int port;
   private final Path log;
   private final Path data;
-  private final List<String> command;
+  private final Supplier<List<String>> command;
   private @Nullable ProcessHandle process;
   private long logStart; // log offset at which the current process started
 
   /**
    * Creates a node without starting it.
    *
-   * @param commandLine the command from {@link JvmCommandLine}, with its arguments
+   * @param commandLine the command from {@link JvmCommandLine}, with the arguments for the next
+   *     start
    */
   BenchNodeProcess(
       ShellProcessLauncher shell,
@@ -46,14 +48,14 @@ public final class BenchNodeProcess {
       VirtualNetwork.Host host,
       int port,
       Path logs,
-      List<String> commandLine) {
+      Supplier<List<String>> commandLine) {
     this.shell = shell;
     this.name = name;
     this.host = host;
     this.log = logs.resolve(name + ".log");
     this.data = logs.resolve(name);
     this.port = port;
-    this.command = host.wrapCommand(commandLine);
+    this.command = () -> host.wrapCommand(commandLine.get());
   }
 
   public String name() {
@@ -85,7 +87,7 @@ public final class BenchNodeProcess {
     if (!Files.exists(log)) { // the log may be read before the process creates it
       Files.createFile(log);
     }
-    process = shell.start(command, log);
+    process = shell.start(command.get(), log);
   }
 
   /**
@@ -110,7 +112,7 @@ public final class BenchNodeProcess {
 
   /** Runs the command to completion, and throws if it fails. */
   void runToEnd() throws IOException {
-    shell.run(command, log);
+    shell.run(command.get(), log);
   }
 
   /** Waits for the process to exit; returns false on timeout. */

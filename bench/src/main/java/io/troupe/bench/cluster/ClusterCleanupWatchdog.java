@@ -10,9 +10,15 @@ import java.util.concurrent.TimeUnit;
  * process is killed. It is a separate process in its own session that waits for EOF on its input.
  */
 final class ClusterCleanupWatchdog implements AutoCloseable {
+  /** The subdirectory that is deleted too. */
+  static final String DISPOSABLE = "disposable";
+
   private static final long LIMIT_SECONDS = 60;
 
-  /** Its arguments are the prefix of the namespace names and the parent directory of the mounts. */
+  /**
+   * Its arguments are the prefix of the namespace names, the parent directory of the mounts, and
+   * the subdirectory to delete.
+   */
   private static final String SCRIPT =
       """
       cat > /dev/null
@@ -21,9 +27,11 @@ final class ClusterCleanupWatchdog implements AutoCloseable {
           [ -e "$space" ] || continue
           kill -9 $(ip netns pids "${space##*/}") 2> /dev/null
       done
-      while read -r device mount rest; do
-          case $mount in "$2"/*) umount -l "$mount" ;; esac
-      done < /proc/self/mounts
+      # Without -f, a dying FUSE server can wait forever for its own answer to DESTROY.
+      tac /proc/self/mounts | while read -r device mount rest; do
+          case $mount in "$2"/*) umount -cifl "$mount" ;; esac
+      done
+      rm -rf --one-file-system "${2:?}/${3:?}"
       for space in /run/netns/"$1"*; do
           [ -e "$space" ] && ip netns del "${space##*/}"
       done
@@ -45,7 +53,8 @@ final class ClusterCleanupWatchdog implements AutoCloseable {
   static ClusterCleanupWatchdog start(String prefix, Path mounts) throws IOException {
     return new ClusterCleanupWatchdog(
         new ProcessBuilder(
-                List.of("setsid", "sh", "-c", SCRIPT, "sweeper", prefix, mounts.toString()))
+                List.of(
+                    "setsid", "sh", "-c", SCRIPT, "sweeper", prefix, mounts.toString(), DISPOSABLE))
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start());

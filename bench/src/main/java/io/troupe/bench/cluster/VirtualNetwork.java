@@ -122,7 +122,7 @@ public final class VirtualNetwork {
     }
 
     /** Stops all its processes before it kills them, so that none can restart another. */
-    void killAll() throws IOException {
+    public void killAll() throws IOException {
       forEachProcess("kill -STOP $pid");
       forEachProcess("kill -KILL $pid");
     }
@@ -146,6 +146,12 @@ public final class VirtualNetwork {
       injectFault(
           "ip -n " + hub + " link set " + port + " down",
           "ip -n " + hub + " link set " + port + " up");
+    }
+
+    /** Drops the packets between this host and other isolated hosts. */
+    public void isolate() throws IOException {
+      String command = "ip -n " + hub + " link set " + port + " type bridge_slave isolated ";
+      injectFault(command + "on", command + "off");
     }
 
     /** Drops the packets that the host sends. */
