@@ -94,7 +94,12 @@ public record CachingMetadataReader(
     int pageSize = Math.max(1, maxEntries);
     int fetchSize =
         holder.keepsListing(directory) ? Math.max(pageSize, READ_AHEAD_ENTRIES) : pageSize;
-    return map(listAtMrc(directory, afterCookie, fetchSize), p -> first(p, pageSize));
+    return map(
+        recover(
+            listAtMrc(directory, afterCookie, fetchSize),
+            Errno.ENOSPC,
+            full -> writeBack.whenFull().list(directory, afterCookie, fetchSize, full)),
+        p -> first(p, pageSize));
   }
 
   private static DirectoryPage first(DirectoryPage page, int entries) {

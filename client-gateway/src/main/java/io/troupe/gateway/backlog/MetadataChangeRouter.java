@@ -246,32 +246,32 @@ public record MetadataChangeRouter(
    * @param beforeMrc runs first if the request goes to the MRC
    */
   public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
-    IdempotencyRecord idempotency = mrc.mailbox().memo();
-    var removed =
-        removeName(
-            parent,
-            name,
-            idempotency,
-            (f, places) -> f.unlink(parent, name),
-            beforeMrc,
-            r -> new VolumeCommand.Unlink(parent, name, r));
-    return backlogs.isEmpty()
-        ? removed
-        : recover(
-            removed,
-            Errno.ENOSPC,
-            full -> backlogs.get().whenFull().unlink(parent, name, idempotency, full));
+    return remove(parent, name, false, (f, places) -> f.unlink(parent, name), beforeMrc);
   }
 
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
     boolean mayDefer = backlogs.filter(MetadataWriteBack::defersRemoveDirectory).isPresent();
-    return removeName(
+    return remove(
         parent,
         name,
-        mrc.mailbox().memo(),
+        true,
         (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
-        () -> {},
-        r -> new VolumeCommand.RemoveDirectory(parent, name, r));
+        () -> {});
+  }
+
+  private CompletionStage<Result<Done>> remove(
+      long parent,
+      Name name,
+      boolean isDirectory,
+      MetadataWriteBack.LocalOperation operation,
+      Runnable beforeMrc) {
+    var removal = new FullDiskFallback.Removal(parent, name, isDirectory, mrc.mailbox().memo());
+    var removed =
+        removeName(parent, name, removal.idempotency(), operation, beforeMrc, removal::command);
+    return backlogs.isEmpty()
+        ? removed
+        : recover(
+            removed, Errno.ENOSPC, full -> backlogs.get().whenFull().remove(removal, mrc, full));
   }
 
   /**

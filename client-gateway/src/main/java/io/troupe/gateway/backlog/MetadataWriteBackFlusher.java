@@ -103,18 +103,31 @@ final class MetadataWriteBackFlusher {
    * #sendOrSchedule}.
    */
   boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord idempotency) {
+    boolean freesData =
+        change.deletesFile()
+            && context.opens().get().hasBufferedWrites(change.attributes().inode());
+    return append(change, opens, idempotency, freesData);
+  }
+
+  /** Like {@link #add}, even if the queue is full or overdue. */
+  boolean addRemoval(PredictedMetadataChange change, IdempotencyRecord idempotency) {
+    return append(change, false, idempotency, true);
+  }
+
+  private boolean append(
+      PredictedMetadataChange change,
+      boolean opens,
+      IdempotencyRecord idempotency,
+      boolean ignoresLimits) {
     long nanos = context.timer().nanos();
     LongConsumer note =
         number ->
             idempotency.note(
                 IdempotencyRecord.Note.deferred(
                     entry.file().holder(), change.attributes().inode(), number));
-    boolean freesData =
-        change.deletesFile()
-            && context.opens().get().hasBufferedWrites(change.attributes().inode());
     boolean isAdded =
         !isClosed
-            && (freesData
+            && (ignoresLimits
                 ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
                 : backlog.add(change.change(), change.subjects(), opens, nanos, note));
     if (isAdded) {

@@ -1,12 +1,20 @@
 package io.troupe.gateway.backlog;
 
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.BufferedMetadataChange.Mutation;
+import io.troupe.actors.volume.DirectoryCookies;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.gateway.delegation.PredictedMetadataChange;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -29,7 +37,58 @@ final class QueuedPredictions {
 
   /** Returns the inode of a name that the queue changes; 0 if the name is removed. */
   Optional<Long> target(long directory, Name name) {
-    return newestFirst.stream().flatMap(c -> c.targetOf(directory, name).stream()).findFirst();
+    return Optional.ofNullable(targets(directory).get(name));
+  }
+
+  /** Like {@link #target}, for all changed names of a directory. */
+  Map<Name, Long> targets(long directory) {
+    Map<Name, Long> targets = new HashMap<>();
+    newestFirst.forEach(c -> c.forEachEntry(directory, targets::putIfAbsent));
+    return targets;
+  }
+
+  QueuedPredictions copy() {
+    QueuedPredictions copy = new QueuedPredictions();
+    copy.newestFirst.addAll(newestFirst);
+    return copy;
+  }
+
+  /**
+   * Applies the queued changes to a page of the MRC's listing.
+   *
+   * @return empty if the queue changes a listed file that other clients may have changed since
+   */
+  Optional<DirectoryPage> overlay(long directory, long afterCookie, DirectoryPage page) {
+    Map<Name, Long> targets = targets(directory);
+    List<DirectoryEntry> entries = new ArrayList<>();
+    for (DirectoryEntry entry : page.entries()) {
+      if (!targets.containsKey(entry.name())) {
+        if (!entry.attributes().isDirectory()
+            && attributes(entry.attributes().inode()).isPresent()) {
+          return Optional.empty();
+        }
+        entries.add(
+            new DirectoryEntry(
+                entry.name(),
+                entry.cookie(),
+                attributes(entry.attributes().inode()).orElse(entry.attributes())));
+      }
+    }
+    for (Map.Entry<Name, Long> target : targets.entrySet()) {
+      long cookie = DirectoryCookies.first(target.getKey());
+      if (target.getValue() != 0
+          && cookie > afterCookie
+          && (page.last() || cookie <= page.next())) {
+        Optional<Attributes> created = newInode(target.getValue());
+        if (created.isEmpty()) {
+          return Optional.empty();
+        }
+        entries.add(new DirectoryEntry(target.getKey(), cookie, created.get()));
+      }
+    }
+    entries.sort(Comparator.comparingLong(DirectoryEntry::cookie));
+    long next = Math.max(page.next(), entries.isEmpty() ? 0 : entries.getLast().cookie());
+    return Optional.of(new DirectoryPage(entries, page.parent(), page.last(), next));
   }
 
   Optional<Attributes> attributes(long inode) {
@@ -49,6 +108,11 @@ final class QueuedPredictions {
   boolean changesOnlyEntriesOf(long inode) {
     return attributes(inode).filter(Attributes::isDirectory).isPresent()
         && mutationsOf(inode).findAny().isEmpty();
+  }
+
+  /** Whether the queue changes nothing of the inode, except for the entries of a directory. */
+  boolean changesAtMostEntriesOf(long inode) {
+    return attributes(inode).isEmpty() || changesOnlyEntriesOf(inode);
   }
 
   private Stream<Mutation> mutationsOf(long inode) {

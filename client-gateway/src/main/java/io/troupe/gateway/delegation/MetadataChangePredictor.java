@@ -190,13 +190,10 @@ public final class MetadataChangePredictor {
       return Optional.empty();
     }
     return Optional.of(
-        new PredictedMetadataChange(
+        PredictedMetadataChange.ofRemoveDirectory(
             new BufferedMetadataChange.RemoveDirectory(now, parent, name, inode, uid),
-            List.of(
-                found.get().withLinks(0),
-                AttributeUpdateRules.afterEntryChange(directory.get(), -1, now)),
-            List.of(new DelegatedMetadataTable.Entry(parent, name, 0)),
-            Optional.empty()));
+            found.get(),
+            directory.get()));
   }
 
   /**

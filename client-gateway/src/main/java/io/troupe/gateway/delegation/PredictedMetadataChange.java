@@ -10,6 +10,7 @@ import io.troupe.actors.volume.BufferedMetadataChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /** A change that the client completes before the MRC has it, with the resulting cache entries. */
 public final class PredictedMetadataChange {
@@ -60,6 +61,17 @@ public final class PredictedMetadataChange {
         Optional.empty());
   }
 
+  /** Like {@link #ofUnlink}, for an empty directory. */
+  public static PredictedMetadataChange ofRemoveDirectory(
+      BufferedMetadataChange.RemoveDirectory removal, Attributes removed, Attributes parent) {
+    return new PredictedMetadataChange(
+        removal,
+        List.of(
+            removed.withLinks(0), AttributeUpdateRules.afterEntryChange(parent, -1, removal.at())),
+        List.of(new DelegatedMetadataTable.Entry(removal.parent(), removal.name(), 0)),
+        Optional.empty());
+  }
+
   public Optional<Cost> cost() {
     return cost;
   }
@@ -78,12 +90,11 @@ public final class PredictedMetadataChange {
     return inodes.stream().filter(a -> a.inode() == inode).findFirst();
   }
 
-  /** Returns the inode that the change gives a name, or 0 if it removes that name. */
-  public Optional<Long> targetOf(long directory, Name name) {
-    return entries.stream()
-        .filter(e -> e.directory() == directory && e.name().equals(name))
-        .map(DelegatedMetadataTable.Entry::inode)
-        .findFirst();
+  /** Visits the changed names of a directory with their inodes; 0 for a removed name. */
+  public void forEachEntry(long directory, BiConsumer<Name, Long> visitor) {
+    entries.stream()
+        .filter(e -> e.directory() == directory)
+        .forEach(e -> visitor.accept(e.name(), e.inode()));
   }
 
   /** Returns the cache keys of all changed inodes and names. */

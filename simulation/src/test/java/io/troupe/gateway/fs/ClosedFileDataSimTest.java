@@ -9,6 +9,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SimNetworkLink;
@@ -230,6 +231,74 @@ final class ClosedFileDataSimTest {
       assertThat(run.call(mount, fs -> fs.lookup(run.directory, FILE)) instanceof Result.Ok<?>)
           .isEqualTo(isNameTaken);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTreeOfStoredAndWaitingFilesCanBeDeleted(boolean isEvicted) throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING);
+    run.cluster.clusterFaultInjector.countScriptedFault();
+    long tree = makeDirectory(run, run.directory, "tree");
+    long stored = makeDirectory(run, tree, "stored");
+    writeFiles(run, stored, "old");
+    run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    run.cluster.osds.forEach(SimOsd::fill);
+    run.writeAndClose();
+    writeFiles(run, stored, "new");
+    writeFiles(run, makeDirectory(run, tree, "queued"), "new");
+    if (isEvicted) {
+      run.call(run.other, fs -> fs.readDirectory(stored, 0, 10)).orThrow();
+    }
+    run.pass(60);
+
+    assertFails(
+        run.call(run.writer, fs -> fs.removeDirectory(tree, Name.of("queued"))), Errno.ENOTEMPTY);
+    assertThat(deleteRecursively(run, run.directory, Name.of("tree"))).isEqualTo(9);
+
+    assertFails(run.call(run.writer, VolumeFileSystem::sync), Errno.ENOSPC);
+    run.cluster.osds.forEach(SimOsd::heal);
+    run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    run.assertContent(bytes(LENGTH, 1));
+    assertFails(run.call(run.other, fs -> fs.lookup(run.directory, Name.of("tree"))), Errno.ENOENT);
+  }
+
+  private static long makeDirectory(Run run, long parent, String name) {
+    return run.call(run.writer, fs -> fs.makeDirectory(parent, Name.of(name), 0755, Caller.ROOT))
+        .orThrow()
+        .inode();
+  }
+
+  /** Creates an empty file, and one with data. */
+  private static void writeFiles(Run run, long parent, String prefix) {
+    for (int i = 0; i < 2; i++) {
+      Name name = Name.of(prefix + i);
+      OpenedFile file =
+          run.call(run.writer, fs -> fs.create(parent, name, 0644, Caller.ROOT, true, false))
+              .orThrow();
+      if (i > 0) {
+        run.write(run.writer, file, bytes(LENGTH, i));
+      }
+      run.close(run.writer, file).orThrow();
+    }
+  }
+
+  /** Makes the calls of {@code rm -r}, and returns the number of removed names. */
+  private static int deleteRecursively(Run run, long parent, Name name) {
+    long inode = run.call(run.writer, fs -> fs.lookup(parent, name)).orThrow().inode();
+    if (!run.call(run.writer, fs -> fs.getAttributes(inode)).orThrow().isDirectory()) {
+      run.call(run.writer, fs -> fs.unlink(parent, name)).orThrow();
+      return 1;
+    }
+    int removed = 1;
+    for (var page = new DirectoryPage(List.of(), parent, false); !page.last(); ) {
+      long cookie = page.next();
+      page = run.call(run.writer, fs -> fs.readDirectory(inode, cookie, 2)).orThrow();
+      for (var entry : page.entries()) {
+        removed += deleteRecursively(run, inode, entry.name());
+      }
+    }
+    run.call(run.writer, fs -> fs.removeDirectory(parent, name)).orThrow();
+    return removed;
   }
 
   @Test
