@@ -5,6 +5,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Cursor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Finds the volumes that have data in an object store. */
 public final class StoredVolumes {
@@ -29,5 +30,12 @@ public final class StoredVolumes {
       // Keys compare unsigned, so -1 is the highest inode.
       from = ObjectIndexKeys.lastOf(ObjectIndexKeys.file(new FileId(volumes.getLast(), -1)));
     }
+  }
+
+  /** Returns the unknown volumes of which the store has a list of snapshots, but no data. */
+  public static List<VolumeId> abandonedIn(ObjectStore store, Predicate<VolumeId> isKnown) {
+    return store.index().versions().recordedVolumes().stream()
+        .filter(volume -> !isKnown.test(volume) && !in(store).contains(volume))
+        .toList();
   }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -216,6 +217,25 @@ public final class VersionIndex {
 
   Optional<byte[]> volumeRecord(VolumeId volume) {
     return records.get(snapshots, key(volume, 0).array());
+  }
+
+  /** Returns the volumes that have a record, with one seek for each. */
+  List<VolumeId> recordedVolumes() {
+    List<VolumeId> volumes = new ArrayList<>();
+    for (KeyRange rest = KeyRange.all(); ; ) {
+      try (Cursor c = records.cursor(snapshots, rest)) {
+        if (!c.next()) {
+          return volumes;
+        }
+        ByteBuffer key = ByteBuffer.wrap(c.key());
+        VolumeId volume = new VolumeId(new UUID(key.getLong(), key.getLong()));
+        if (!key.hasRemaining()) {
+          volumes.add(volume);
+        }
+        // Keys compare unsigned, so -1 follows the number of every marker.
+        rest = KeyRange.from(key(volume, 4).putInt(-1).array());
+      }
+    }
   }
 
   /** Commits a volume's record with a sync, even on a full disk. */

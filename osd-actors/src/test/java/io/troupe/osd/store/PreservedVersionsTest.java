@@ -565,6 +565,22 @@ final class PreservedVersionsTest {
     assertThat(storedSet()).isEmpty();
   }
 
+  @Test
+  void onlyTheRecordOfAnUnknownVolumeWithoutDataIsAbandoned() throws ObjectStoreException {
+    ObjectStore objects = root.versions().ofStore().store();
+    write(0, 0, 8, 1);
+    takeSnapshot();
+    assertThat(retain()).containsExactly(FILE.inode());
+    assertThat(StoredVolumes.abandonedIn(objects, volume -> false)).isEmpty();
+
+    remove(1);
+    assertThat(StoredVolumes.abandonedIn(objects, VOLUME::equals)).isEmpty();
+    assertThat(StoredVolumes.abandonedIn(objects, volume -> false)).containsExactly(VOLUME);
+
+    SnapshotRequests.<Done>ask(root, () -> false, StoreSnapshotRequest.Forget::new).orThrow();
+    assertThat(StoredVolumes.abandonedIn(objects, volume -> false)).isEmpty();
+  }
+
   private Optional<byte[]> storedSet() throws ObjectStoreException {
     return root.versions()
         .ofStore()
