@@ -13,6 +13,11 @@ record DatagramSize(int bytes) {
   /** The kernel's UDP_MAX_SEGMENTS before Linux 6.9. */
   private static final int MAX_SEGMENTS = 64;
 
+  /** The size on a stream with such terms: Aeron limits the MTU to an eighth of a term. */
+  DatagramSize within(int termBytes) {
+    return new DatagramSize(Math.min(bytes, termBytes / 8));
+  }
+
   int payloadBytes() {
     return bytes - DataHeaderFlyweight.HEADER_LENGTH;
   }

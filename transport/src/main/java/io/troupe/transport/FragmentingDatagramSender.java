@@ -14,7 +14,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * Publishes messages to another host, in fragments of one datagram each. Aeron would fragment by
  * the channel's MTU, which is a whole batch here: see {@link BatchingUdpSender}. Thread-safe.
  */
-final class FragmentingDatagramSender implements FrameSink {
+final class FragmentingDatagramSender implements FramePieceSink {
   private final ExclusivePublication publication;
   private final DatagramSize size;
   private final Runnable transmit;
@@ -29,6 +29,11 @@ final class FragmentingDatagramSender implements FrameSink {
   /** Whether a message was published only in part, after which the stream is of no use. */
   private boolean broken;
 
+  /** Whether the bytes being published begin a message, and whether they end it. */
+  private boolean begins;
+
+  private boolean ends;
+
   /**
    * Takes ownership of the publication.
    *
@@ -38,20 +43,47 @@ final class FragmentingDatagramSender implements FrameSink {
   FragmentingDatagramSender(
       ExclusivePublication publication, DatagramSize size, Runnable transmit, Runnable closed) {
     this.publication = publication;
-    this.size = size;
+    this.size = size.within(publication.termBufferLength());
     this.transmit = transmit;
     this.closed = closed;
   }
 
   @Override
   public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
+    return send(frame, payload, true, true);
+  }
+
+  @Override
+  public boolean sendPiece(ObjectStreamFrameHeader frame, int offset, MemorySegment piece) {
+    return send(frame, piece, offset == 0, offset + piece.byteSize() == frame.payloadLength())
+        == SendResult.DONE;
+  }
+
+  @Override
+  public synchronized int room(int wanted) {
+    if (broken || !publication.isConnected()) {
+      return DISCONNECTED;
+    }
+    return (int) Math.max(0, publication.availableWindow() / size.bytes() - 1)
+        * size.payloadBytes();
+  }
+
+  @Override
+  public int termBytes() {
+    return publication.termBufferLength();
+  }
+
+  private SendResult send(
+      ObjectStreamFrameHeader frame, MemorySegment payload, boolean isFirst, boolean isLast) {
     SendResult sendResult;
     synchronized (this) {
+      begins = isFirst;
+      ends = isLast;
       frame.encode(header);
       if (payload.byteSize() > 0) {
         IpcFrameSender.wrap(body, payload);
       }
-      sendResult = publish(ObjectStreamFrameHeader.BYTES, (int) payload.byteSize());
+      sendResult = publish(isFirst ? ObjectStreamFrameHeader.BYTES : 0, (int) payload.byteSize());
     }
     return transmitted(sendResult);
   }
@@ -60,6 +92,8 @@ final class FragmentingDatagramSender implements FrameSink {
   SendResult trySend(ByteBuffer bytes) {
     SendResult sendResult;
     synchronized (this) {
+      begins = true;
+      ends = true;
       body.wrap(bytes, bytes.position(), bytes.remaining());
       sendResult = publish(0, bytes.remaining());
     }
@@ -124,7 +158,9 @@ final class FragmentingDatagramSender implements FrameSink {
     if (position < 0) {
       return false;
     }
-    claim.flags((byte) ((at == 0 ? BEGIN_FLAG : 0) | (at + bytes == length ? END_FLAG : 0)));
+    claim.flags(
+        (byte)
+            ((begins && at == 0 ? BEGIN_FLAG : 0) | (ends && at + bytes == length ? END_FLAG : 0)));
     int ofHeader = at == 0 ? headerBytes : 0; // the smallest datagram holds a whole header
     if (ofHeader > 0) {
       claim.buffer().putBytes(claim.offset(), header, 0, ofHeader);

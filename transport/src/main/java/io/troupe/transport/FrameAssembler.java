@@ -73,7 +73,7 @@ final class FrameAssembler implements FragmentHandler {
     }
   }
 
-  private final FrameHandler frameHandler;
+  private FrameHandler frameHandler;
   private final Map<Integer, PartialFrame> partials = new HashMap<>();
   private long traffic;
 
@@ -86,6 +86,11 @@ final class FrameAssembler implements FragmentHandler {
     boolean begins = (header.flags() & FrameDescriptor.BEGIN_FRAG_FLAG) != 0;
     boolean ends = (header.flags() & FrameDescriptor.END_FRAG_FLAG) != 0;
     acceptFragment(buffer, offset, length, header.sessionId(), begins, ends);
+  }
+
+  /** Passes later frames to another handler. */
+  void redirect(FrameHandler handler) {
+    frameHandler = handler;
   }
 
   /** Handles a fragment from any transport. */
@@ -154,7 +159,7 @@ final class FrameAssembler implements FragmentHandler {
 
   /** Whether a frame counts as traffic. Pings must not keep the pollers awake. */
   private static boolean isWork(ObjectStreamFrameHeader frame) {
-    return !(frame.body() instanceof FrameBody.Ping || frame.body() instanceof FrameBody.Pong);
+    return !frame.isPingOrPong();
   }
 
   private static void finish(PartialFrame p) {

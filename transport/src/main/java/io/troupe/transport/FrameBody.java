@@ -16,8 +16,14 @@ sealed interface FrameBody {
    */
   record Hello(long client, long number, int replyStream, int newestVersion) implements FrameBody {}
 
-  /** The flow control window that an OSD grants, and the OSD's clock. */
-  record Grant(int windowBytes, int windowRequests, long osdClock) {}
+  /**
+   * The flow control window that an OSD grants, and the OSD's clock.
+   *
+   * @param termBytes the longest term that the connection may have. With 0 the OSD is short of
+   *     shared memory, and asks the client to close the connection when it is idle. Absent in
+   *     version 3
+   */
+  record Grant(int windowBytes, int windowRequests, long osdClock, int termBytes) {}
 
   /** Accepts a connection. The client continues in the version of this frame. */
   record Welcome(Grant grant) implements FrameBody {}
@@ -43,6 +49,25 @@ sealed interface FrameBody {
   record Ping(long clientClock) implements FrameBody {}
 
   record Pong(Grant grant, long clientClock) implements FrameBody {}
+
+  /**
+   * Asks the OSD to exchange the streams of this connection with those of an unused one. The client
+   * sends no request until it has the answer, so none can overtake another.
+   */
+  record Swap(long otherConnection) implements FrameBody {
+    /**
+     * The client id of the unused connection. With the client's own, it would end the one in use.
+     */
+    static long standbyClient(long client) {
+      return ~client;
+    }
+  }
+
+  /**
+   * Answers a {@link Swap}. If it is accepted, this is the connection's last frame on the old
+   * stream.
+   */
+  record SwapReply(boolean accepted) implements FrameBody {}
 
   record Bye() implements FrameBody {}
 

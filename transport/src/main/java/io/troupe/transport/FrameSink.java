@@ -33,5 +33,20 @@ interface FrameSink {
         ObjectStreamFrameHeader.of(version, connection, correlation, body, payload), payload);
   }
 
+  /** Whether a part of an accepted frame waits for {@link #sendRemainder}. */
+  default boolean hasRemainder() {
+    return false;
+  }
+
+  /** Sends as much of the remainder as fits; returns whether anything was sent. */
+  default boolean sendRemainder() {
+    return false;
+  }
+
+  /** The length of the stream's terms, see {@link TermLengths}; 0 if it has none. */
+  default int termBytes() {
+    return 0;
+  }
+
   void close();
 }

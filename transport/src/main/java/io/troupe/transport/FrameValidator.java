@@ -54,7 +54,8 @@ final class FrameValidator {
           h.replyStream() >= FIRST_REPLY_STREAM && payload > 0 && payload <= MAX_GREETING;
       case FrameBody.Welcome w -> isValid(w.grant()) && payload == 0;
       case FrameBody.Pong p -> isValid(p.grant()) && payload == 0;
-      case FrameBody.Ping _, FrameBody.Bye _ -> payload == 0;
+      case FrameBody.Ping _, FrameBody.Bye _, FrameBody.Swap _, FrameBody.SwapReply _ ->
+          payload == 0;
     };
   }
 

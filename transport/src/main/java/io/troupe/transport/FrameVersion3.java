@@ -131,6 +131,8 @@ final class FrameVersion3 {
       case FrameBody.Pong p ->
           putGrant(out.put(KIND, PONG).putLong(CORRELATION, p.clientClock()), p.grant());
       case FrameBody.Bye _ -> out.put(KIND, BYE);
+      case FrameBody.Swap _, FrameBody.SwapReply _ ->
+          throw new IllegalArgumentException(frame.body() + " needs version 4");
       case FrameBody.UntypedSuccess s -> throw new IllegalArgumentException(s + " is never sent");
     }
   }
@@ -165,7 +167,7 @@ final class FrameVersion3 {
   }
 
   private static FrameBody.Grant grant(ByteBuffer in) {
-    return new FrameBody.Grant(in.getInt(LENGTH), in.getInt(OFFSET), in.getLong(STAMP));
+    return new FrameBody.Grant(in.getInt(LENGTH), in.getInt(OFFSET), in.getLong(STAMP), 0);
   }
 
   private static void putRequest(ByteBuffer out, ObjectRequest r) {

@@ -60,6 +60,8 @@ final class FrameVersion4 {
   private static final byte CAPABILITY = 15;
   private static final byte BATCH = 16;
   private static final byte CACHE_CALL = 17;
+  private static final byte SWAP = 32;
+  private static final byte SWAP_REPLY = 33;
 
   // Types of targets.
   private static final byte FILE = 1;
@@ -90,6 +92,8 @@ final class FrameVersion4 {
       case FrameBody.Welcome w -> putGrant(out.put(WELCOME), w.grant());
       case FrameBody.Ping p -> out.put(PING).putLong(p.clientClock());
       case FrameBody.Pong p -> putGrant(out.put(PONG), p.grant()).putLong(p.clientClock());
+      case FrameBody.Swap s -> out.put(SWAP).putLong(s.otherConnection());
+      case FrameBody.SwapReply s -> out.put(SWAP_REPLY).put((byte) (s.accepted() ? 1 : 0));
       case FrameBody.Bye _ -> out.put(BYE);
       case FrameBody.Hello _, FrameBody.UntypedSuccess _ ->
           throw new IllegalArgumentException(frame.body() + " exists only in version 3");
@@ -111,6 +115,8 @@ final class FrameVersion4 {
       case WELCOME -> new FrameBody.Welcome(grant(in));
       case PING -> new FrameBody.Ping(in.getLong());
       case PONG -> new FrameBody.Pong(grant(in), in.getLong());
+      case SWAP -> new FrameBody.Swap(in.getLong());
+      case SWAP_REPLY -> new FrameBody.SwapReply(in.get() != 0);
       case BYE -> new FrameBody.Bye();
       default -> {
         ObjectRequest request = request(type, in);
@@ -246,11 +252,14 @@ final class FrameVersion4 {
   }
 
   private static ByteBuffer putGrant(ByteBuffer out, FrameBody.Grant g) {
-    return out.putInt(g.windowBytes()).putInt(g.windowRequests()).putLong(g.osdClock());
+    return out.putInt(g.windowBytes())
+        .putInt(g.windowRequests())
+        .putLong(g.osdClock())
+        .putInt(g.termBytes());
   }
 
   private static FrameBody.Grant grant(ByteBuffer in) {
-    return new FrameBody.Grant(in.getInt(), in.getInt(), in.getLong());
+    return new FrameBody.Grant(in.getInt(), in.getInt(), in.getLong(), in.getInt());
   }
 
   static ByteBuffer putFile(ByteBuffer out, FileId file) {

@@ -2,12 +2,14 @@ package io.troupe.transport;
 
 import io.aeron.DirectBufferVector;
 import io.aeron.Publication;
+import io.aeron.logbuffer.BufferClaim;
+import io.aeron.logbuffer.FrameDescriptor;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /** Publishes frames in shared memory. Thread-safe if the publication is. */
-final class IpcFrameSender implements FrameSink {
+final class IpcFrameSender implements FramePieceSink {
   /** The driver moves to the next term within so many tries, or else within its duty cycle. */
   private static final int ROTATIONS = 3;
 
@@ -15,6 +17,7 @@ final class IpcFrameSender implements FrameSink {
   private static final class GatherBuffers {
     final UnsafeBuffer header =
         new UnsafeBuffer(ByteBuffer.allocateDirect(ObjectStreamFrameHeader.BYTES));
+    final BufferClaim claim = new BufferClaim();
     final UnsafeBuffer payload = new UnsafeBuffer(0, 0);
     final DirectBufferVector[] both = {
       new DirectBufferVector(header, 0, ObjectStreamFrameHeader.BYTES),
@@ -27,14 +30,21 @@ final class IpcFrameSender implements FrameSink {
 
   private final Publication publication;
   private final PollerWakeupRegistry.Waker listener;
+  private final Runnable updateWindow;
   private final Runnable closed;
 
   /**
    * Sends through a publication, which it owns.
    *
+   * @param updateWindow runs the driver, if it is in this process
    * @param closed called when it is closed, once
    */
-  IpcFrameSender(Publication publication, PollerWakeupRegistry.Waker listener, Runnable closed) {
+  IpcFrameSender(
+      Publication publication,
+      PollerWakeupRegistry.Waker listener,
+      Runnable updateWindow,
+      Runnable closed) {
+    this.updateWindow = updateWindow;
     this.publication = publication;
     this.listener = listener;
     this.closed = closed;
@@ -60,6 +70,62 @@ final class IpcFrameSender implements FrameSink {
       }
     }
     return SendResult.FULL;
+  }
+
+  @Override
+  public int termBytes() {
+    return publication.termBufferLength();
+  }
+
+  private int fragmentBytes() {
+    return Math.min(publication.maxPayloadLength(), termBytes() / 16);
+  }
+
+  @Override
+  public int room(int wanted) {
+    if (!publication.isConnected()) {
+      return DISCONNECTED;
+    }
+    if (room() < wanted) {
+      updateWindow.run();
+    }
+    return room();
+  }
+
+  /** Leaves space for the fragments' headers, and for the padding at the end of a term. */
+  private int room() {
+    return (int) Math.max(0, publication.availableWindow() / 64 * 63 - fragmentBytes() - 64);
+  }
+
+  @Override
+  public boolean sendPiece(ObjectStreamFrameHeader frame, int offset, MemorySegment piece) {
+    GatherBuffers v = VECTORS.get();
+    int length = (int) piece.byteSize();
+    int header = offset == 0 ? ObjectStreamFrameHeader.BYTES : 0;
+    frame.encode(v.header);
+    if (length > 0) {
+      wrap(v.payload, piece);
+    }
+    for (int at = 0; at < length || header > 0; header = 0) {
+      int bytes = Math.min(length - at, fragmentBytes() - header);
+      long position;
+      do {
+        position = publication.tryClaim(header + bytes, v.claim);
+      } while (position == Publication.ADMIN_ACTION);
+      if (position < 0) {
+        return false;
+      }
+      v.claim.buffer().putBytes(v.claim.offset(), v.header, 0, header);
+      if (bytes > 0) {
+        v.claim.buffer().putBytes(v.claim.offset() + header, v.payload, at, bytes);
+      }
+      at += bytes;
+      int begin = header > 0 ? FrameDescriptor.BEGIN_FRAG_FLAG : 0;
+      int end = offset + at == frame.payloadLength() ? FrameDescriptor.END_FRAG_FLAG : 0;
+      v.claim.flags((byte) (begin | end)).commit();
+    }
+    listener.wakeListener();
+    return true;
   }
 
   private long offer(GatherBuffers v, MemorySegment payload) {

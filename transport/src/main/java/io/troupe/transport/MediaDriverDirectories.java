@@ -47,10 +47,20 @@ final class MediaDriverDirectories {
           + ProcessHandle.current().info().startInstant().map(Instant::toEpochMilli).orElse(0L)
           + "-";
 
+  /**
+   * Since release 0.4. It is in the name because a client must know it before it opens a stream.
+   */
+  private static final String RESIZABLE = "-resizable";
+
   private MediaDriverDirectories() {}
 
   static Path uniquePath(Path base) {
-    return base.resolve(OWN_PREFIX + UUID.randomUUID());
+    return base.resolve(OWN_PREFIX + UUID.randomUUID() + RESIZABLE);
+  }
+
+  /** Whether the OSD with this driver directory can change the size of a connection's streams. */
+  static boolean isResizable(String directory) {
+    return directory.endsWith(RESIZABLE);
   }
 
   /** Marks the driver as alive until the returned channel is closed or the process exits. */

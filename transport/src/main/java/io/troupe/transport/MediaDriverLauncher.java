@@ -20,20 +20,25 @@ import org.slf4j.LoggerFactory;
 final class MediaDriverLauncher {
   private static final Logger LOG = LoggerFactory.getLogger(MediaDriverLauncher.class);
 
-  /** A message is at most an eighth of a term: 1 MiB and a header do not fit into 8 MiB. */
-  private static final int TERM_BYTES = 16 << 20;
-
   /** Aeron's maximum, which minimizes the fragments per message. */
   private static final int IPC_MTU = 65_504;
 
   /** The largest receive buffer of a socket: the largest window, which is half a term. */
-  private static final int MAX_SOCKET_BUFFER = TERM_BYTES / 2;
+  private static final int MAX_SOCKET_BUFFER = TermLengths.MAX / 2;
 
   /** A buffer size that every system allows. */
   private static final int MIN_SOCKET_BUFFER = 128 << 10;
 
-  /** Three term buffers and their metadata. */
-  private static final long STREAM_BYTES = 3L * TERM_BYTES + 4096;
+  /** Aeron's minimum, for about 600 connections. It allocates five times as much at the start. */
+  private static final int MIN_COUNTER_BYTES = 1 << 20;
+
+  private static final int MAX_COUNTER_BYTES = 8 << 20;
+
+  /** The rest of a driver's control files. */
+  private static final int CONTROL_BYTES = 7 << 20;
+
+  /** Freeing a closed stream takes several of these intervals. */
+  private static final long TIMER_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final long MIN_SLEEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
@@ -48,7 +53,7 @@ final class MediaDriverLauncher {
   static final class EmbeddedDriver implements AutoCloseable {
     private final MediaDriver driver;
     private final FileChannel lock;
-    private final SharedMemorySpaceCheck memory;
+
     private final DatagramSize datagram;
     private final PollerWakeupRegistry.Key key;
     private final MediaDriverIdleStrategy idle;
@@ -65,7 +70,7 @@ final class MediaDriverLauncher {
         MediaDriverLoop loop) {
       this.driver = driver;
       this.lock = MediaDriverDirectories.lock(Path.of(driver.aeronDirectoryName()));
-      this.memory = new SharedMemorySpaceCheck(settings.directory(), STREAM_BYTES);
+
       this.datagram = settings.datagram();
       this.remotePeers = remotePeers;
       this.key = PollerWakeupRegistry.Key.ofDriver(driver.aeronDirectoryName());
@@ -78,9 +83,9 @@ final class MediaDriverLauncher {
       return driver.aeronDirectoryName();
     }
 
-    /** Throws {@link IllegalStateException} if shared memory has no space for further streams. */
-    void checkSpace(int streams) {
-      memory.check(streams);
+    /** Lets publishers use the space that their subscribers have consumed. */
+    void updateWindows() {
+      loop.transmit();
     }
 
     /** Takes ownership of a UDP publication of this driver; {@code closed} runs at its close. */
@@ -120,18 +125,35 @@ final class MediaDriverLauncher {
     }
   }
 
-  /** Starts an embedded driver in a directory of its own, and removes those of dead processes. */
-  static EmbeddedDriver launch(ObjectStreamSettings settings) {
+  /**
+   * Starts an embedded driver in a directory of its own, and removes those of dead processes.
+   *
+   * @param drivers how many drivers share the caller's connections
+   */
+  static EmbeddedDriver launch(ObjectStreamSettings settings, int drivers) {
     UdpOffload.link();
     MediaDriverDirectories.clearDead(settings.directory());
-    SharedMemorySpaceCheck.warnIfLessThan(4 * STREAM_BYTES, settings.directory());
+    SharedMemorySpace space = new SharedMemorySpace(settings.directory());
+    // Enough for all connections that fit into the directory.
+    int counterBytes =
+        Integer.highestOneBit(
+            Math.clamp(
+                Math.min(space.total() / 256, MAX_COUNTER_BYTES / drivers),
+                MIN_COUNTER_BYTES,
+                MAX_COUNTER_BYTES));
+    long controlBytes = CONTROL_BYTES + 5L * counterBytes;
+    if (settings.directory().toFile().getUsableSpace() < controlBytes) {
+      throw space.shortage(controlBytes);
+    }
     AtomicInteger remotePeers = new AtomicInteger();
     MediaDriverIdleStrategy idle =
         new MediaDriverIdleStrategy(remotePeers, MIN_SLEEP_NANOS, MAX_SLEEP_NANOS);
     MediaDriverLoop loop = new MediaDriverLoop(idle);
     Path directory = MediaDriverDirectories.uniquePath(settings.directory());
     try {
-      MediaDriver driver = MediaDriver.launchEmbedded(context(settings, directory, loop));
+      MediaDriver driver =
+          MediaDriver.launchEmbedded(
+              context(settings, directory, loop).counterValuesBufferLength(counterBytes));
       try {
         MediaDriverDirectories.restrictToOwner(directory);
         loop.start(driver.sharedAgentInvoker().agent());
@@ -167,14 +189,16 @@ final class MediaDriverLauncher {
         // The executor would poll a thousand times a second, more than all other work of an idle
         // node. It is not needed, because numeric addresses require no DNS lookup.
         .asyncExecutorEnabled(false)
-        .ipcTermBufferLength(TERM_BYTES)
-        .publicationTermBufferLength(TERM_BYTES)
+        .ipcTermBufferLength(TermLengths.MAX)
+        .publicationTermBufferLength(TermLengths.MAX)
         .ipcMtuLength(IPC_MTU)
         .mtuLength(datagram.batchBytes())
         .socketRcvbufLength(buffer)
         .congestControlSupplier(
             (id, channel, stream, session, term, mtu, control, source, clock, c, counters) ->
                 incoming.add(session, stream, term, clock.nanoTime()))
+        .timerIntervalNs(TIMER_NANOS)
+        .lowStorageWarningThreshold(0)
         .termBufferSparseFile(true)
         .performStorageChecks(true)
         .dirDeleteOnStart(true)

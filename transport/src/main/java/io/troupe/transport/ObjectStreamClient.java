@@ -1,21 +1,20 @@
 package io.troupe.transport;
 
-import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import java.lang.foreign.MemorySegment;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
@@ -23,15 +22,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A client's end of the object streams. It has one connection per OSD, opened on first use and
- * reopened after a failure. One thread polls all of them. Thread-safe.
+ * reopened after a failure. The connections are spread over {@linkplain ClientReceiveLane lanes}.
+ * Thread-safe.
  */
 public final class ObjectStreamClient implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamClient.class);
   private static final String CLOSED = "the client is closed";
 
   private final ObjectStreamSettings settings;
@@ -46,16 +43,18 @@ public final class ObjectStreamClient implements AutoCloseable {
   private final ExecutorService connecting =
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("stream-connect-", 0).daemon().factory());
-  private final OsdLinkPoller poller = new OsdLinkPoller(CLOSED, connecting, this::sweep);
   private final UnreachableOsdLogger unreachable = new UnreachableOsdLogger();
-  private MediaDriverLauncher.@Nullable EmbeddedDriver ownDriver;
+  private final ClientStreamMemory memory;
+  private final int maxLanes;
 
-  /** Created with the first connection to another process, if possible. */
-  private Optional<ClientWakeupFile> wakeupFile = Optional.empty();
+  /** Started on demand, under this object's lock. */
+  private final List<ClientReceiveLane> lanes = new CopyOnWriteArrayList<>();
 
-  private boolean wakeupFileTried;
+  private volatile boolean running = true;
 
-  private ObjectStreamClient(ObjectStreamSettings settings, boolean direct) {
+  ObjectStreamClient(ObjectStreamSettings settings, boolean direct, int cores) {
+    this.memory = new ClientStreamMemory(connections.values(), settings);
+    this.maxLanes = ClientReceiveLane.count(cores, settings.directory().toFile().getTotalSpace());
     this.settings = settings;
     this.direct = direct;
   }
@@ -74,9 +73,7 @@ public final class ObjectStreamClient implements AutoCloseable {
   }
 
   private static ObjectStreamClient start(ObjectStreamSettings settings, boolean direct) {
-    ObjectStreamClient client = new ObjectStreamClient(settings, direct);
-    client.poller.start();
-    return client;
+    return new ObjectStreamClient(settings, direct, Runtime.getRuntime().availableProcessors());
   }
 
   /**
@@ -104,7 +101,7 @@ public final class ObjectStreamClient implements AutoCloseable {
    * connection, this starts one for later calls.
    */
   public boolean isReachable(StreamEndpoint osd) {
-    return poller.isRunning() && link(osd).isOpen();
+    return running && link(osd).isOpen();
   }
 
   /**
@@ -133,7 +130,7 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private CompletionStage<Result<ObjectIoResult>> request(
       StreamEndpoint osd, PendingClientObjectRequest pending) {
-    if (!poller.isRunning()) {
+    if (!running) {
       return CompletableFuture.completedFuture(Result.failed(Errno.EIO, CLOSED));
     }
     OsdLink c;
@@ -145,7 +142,11 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   /** Returns the number of links that hold resources. */
   int connections() {
-    return poller.size();
+    return lanes.stream().mapToInt(lane -> lane.poller().size()).sum();
+  }
+
+  boolean isEnlarged(StreamEndpoint osd) {
+    return link(osd).isEnlarged();
   }
 
   private OsdLink connectIfNeeded(StreamEndpoint osd, @Nullable OsdLink current) {
@@ -157,86 +158,54 @@ public final class ObjectStreamClient implements AutoCloseable {
             ? ObjectStreamServer.ofThisProcess(osd)
                 .filter(server -> server.settings().directory().equals(settings.directory()))
             : Optional.empty();
-    CompletableFuture<OsdStreamRoute> routing = new CompletableFuture<>();
+    ClientReceiveLane lane = leastUsedLane();
     OsdLink c =
         localServer
             .<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
             .orElseGet(
                 () ->
-                    new AeronOsdLink(
-                        id,
-                        connectionsMade.incrementAndGet(),
-                        osd,
-                        settings,
-                        routing,
-                        poller.idle(),
-                        unreachable,
-                        connecting));
-    if (poller.add(c) && localServer.isEmpty()) {
-      var unused = routing.completeAsync(() -> route(osd), connecting);
+                    new AeronOsdLink(id, connectionsMade::incrementAndGet, osd, lane, unreachable));
+    if (lane.poller().add(c) && c instanceof AeronOsdLink streams) {
+      streams.connect();
     }
     return c;
   }
 
-  private OsdStreamRoute route(StreamEndpoint osd) {
-    Path directory = Path.of(osd.driverDirectory());
-    // Shared memory does not authenticate the client's key.
-    if (osd.hostId().equals(hostId)
-        && Files.isDirectory(directory)
-        && Files.isExecutable(directory) // only the OSD's user and root can enter it
-        && settings.tlsContext().grant().filter(ClientKeyPermissions::isLimited).isEmpty()
-        && (settings.tlsContext().mode() == SecurityMode.NONE
-            || MediaDriverDirectories.isOwnedByCurrentUser(directory))) {
-      if (!MediaDriverDirectories.isAlive(directory)) {
-        // Fail at once; Aeron would wait ten seconds for the driver.
-        throw new IllegalStateException("its process has ended");
-      }
-      if (OsdStreamRoute.isDriverAccessible(osd)) {
-        try {
-          return OsdStreamRoute.overIpc(osd, wakeupFile().map(ClientWakeupFile::file));
-        } catch (RuntimeException e) {
-          LOG.warn("event=no-shared-memory osd={} cause={}", osd.udp(), e.getMessage());
-        }
-      }
+  private synchronized ClientReceiveLane leastUsedLane() {
+    Optional<ClientReceiveLane> least =
+        lanes.stream().min(Comparator.comparingInt(lane -> lane.poller().size()));
+    if (least.isPresent() && (least.get().poller().size() == 0 || lanes.size() == maxLanes)) {
+      return least.get();
     }
-    return OsdStreamRoute.overUdp(osd, ownDriver());
-  }
-
-  private synchronized Optional<ClientWakeupFile> wakeupFile() {
-    if (!wakeupFileTried) {
-      wakeupFileTried = true;
-      wakeupFile = ClientWakeupFile.of(poller.idle(), settings.directory());
+    OsdLinkPoller poller =
+        new OsdLinkPoller(CLOSED, connecting, lanes.isEmpty() ? this::sweep : () -> {});
+    if (running) {
+      poller.start();
+    } else {
+      poller.close();
     }
-    return wakeupFile;
-  }
-
-  private synchronized MediaDriverLauncher.EmbeddedDriver ownDriver() {
-    if (ownDriver == null) {
-      ownDriver = MediaDriverLauncher.launch(settings);
-      ownDriver.deliverTo(poller::pollOnCaller);
-    }
-    return ownDriver;
+    lanes.add(new ClientReceiveLane(settings, poller, memory, connecting, maxLanes));
+    return lanes.getLast();
   }
 
   private void sweep() {
     long now = System.nanoTime();
     connections.values().removeIf(c -> c.isReplaceable(now));
+    memory.sweep();
   }
 
   @Override
   public void close() {
-    poller.close();
+    synchronized (this) {
+      running = false;
+    }
+    lanes.forEach(lane -> lane.poller().close());
     connecting.shutdown();
     try {
       connecting.awaitTermination(5, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    MediaDriverLauncher.@Nullable EmbeddedDriver driver;
-    synchronized (this) {
-      driver = ownDriver;
-      wakeupFile.ifPresent(ClientWakeupFile::close);
-    }
-    CloseHelper.close(driver);
+    CloseHelper.closeAll(lanes);
   }
 }

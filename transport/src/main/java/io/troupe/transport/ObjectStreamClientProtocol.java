@@ -27,6 +27,15 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   /** Those of Aeron, TLS and HELLO together. */
   private static final int HANDSHAKE_ROUND_TRIPS = 4;
 
+  /** The progress of a {@link FrameBody.Swap}. */
+  enum SwapState {
+    NONE,
+    UNSENT,
+    SENT,
+    ACCEPTED,
+    REFUSED
+  }
+
   private enum Phase {
     /** There is no stream yet. */
     SILENT,
@@ -50,7 +59,13 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   private final ObjectStreamSettings settings;
   private final LongSupplier clock;
   private final OsdFlowControlWindow window;
-  private final long begunNanos;
+  private long begunNanos;
+
+  /** The longest term that the OSD allows, see {@link FrameBody.Grant}. */
+  private int allowedTermBytes;
+
+  private SwapState swapState = SwapState.NONE;
+  private long swapWith;
 
   /** Why the connection has ended; null until then. */
   private volatile @Nullable String endReason;
@@ -138,6 +153,14 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   /** Sends a HELLO, or the queued requests. */
   void sendPending(long now) {
     if (phase == Phase.OPEN) {
+      if (window.sendRemainder(now)) {
+        lastReceivedNanos = now; // the OSD is consuming, and pings wait behind the frame
+      }
+      if (swapState == SwapState.UNSENT
+          && window.trySend(window.control(new FrameBody.Swap(swapWith)))
+              == FrameSink.SendResult.DONE) {
+        swapState = SwapState.SENT;
+      }
       window.pump(now);
     } else if (phase == Phase.GREETING
         && out != null
@@ -154,6 +177,33 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
                   greeting),
               greeting);
     }
+  }
+
+  /** Excludes the time so far from the connect timeout. */
+  void restartConnectTimeout(long now) {
+    begunNanos = now;
+  }
+
+  int allowedTermBytes() {
+    return allowedTermBytes;
+  }
+
+  SwapState swapState() {
+    return swapState;
+  }
+
+  /** Holds back further requests, and asks for the streams of an open, unused connection. */
+  void beginSwap(ObjectStreamClientProtocol other) {
+    window.pause();
+    swapWith = other.identity.connection();
+    swapState = SwapState.UNSENT;
+  }
+
+  /** Continues on the given stream, once the OSD has answered the swap. */
+  void endSwap(FrameSink to) {
+    out = to;
+    swapState = SwapState.NONE;
+    window.resume(to);
   }
 
   /** Records that data has arrived from the OSD. */
@@ -249,7 +299,17 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
         yield Optional.empty();
       }
       case FrameBody.Success _, FrameBody.UntypedSuccess _, FrameBody.Failure _ -> reply(frame);
-      case FrameBody.Hello _, FrameBody.Request _, FrameBody.Ping _, FrameBody.Bye _ ->
+      case FrameBody.SwapReply(boolean accepted) -> {
+        if (swapState == SwapState.SENT) {
+          swapState = accepted ? SwapState.ACCEPTED : SwapState.REFUSED;
+        }
+        yield Optional.empty();
+      }
+      case FrameBody.Hello _,
+          FrameBody.Swap _,
+          FrameBody.Request _,
+          FrameBody.Ping _,
+          FrameBody.Bye _ ->
           Optional.empty();
     };
   }
@@ -263,6 +323,7 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   private void updateWindow(int frameVersion, FrameBody.Grant grant) {
     if (out != null && phase != Phase.SILENT) {
       phase = Phase.OPEN;
+      allowedTermBytes = grant.termBytes();
       window.useFrameVersion(frameVersion);
       window.open(out, grant.windowBytes(), grant.windowRequests(), clock.getAsLong());
     }

@@ -69,6 +69,10 @@ record ObjectStreamFrameHeader(
     return text(channel + "\n" + osd);
   }
 
+  boolean isPingOrPong() {
+    return body instanceof FrameBody.Ping || body instanceof FrameBody.Pong;
+  }
+
   /** Returns the successful reply to this request. */
   ObjectStreamFrameHeader success(ObjectIoResult result, MemorySegment payload) {
     FrameBody reply = new FrameBody.Success(body.creditBytes(), result);

@@ -6,6 +6,8 @@ import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
+import io.aeron.logbuffer.FragmentHandler;
+import io.aeron.logbuffer.Header;
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.stream.ObjectRequest;
@@ -20,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.CloseHelper;
+import org.agrona.DirectBuffer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -93,7 +96,18 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final AtomicBoolean running = new AtomicBoolean(true);
   private final ReentrantLock polling = new ReentrantLock();
   private final Runnable receiveRequests = this::receiveRequests;
+  private final FragmentHandler onIpcFragment = this::onIpcFragment;
   private final Thread poller;
+  private final SharedMemorySpace space;
+
+  /**
+   * Apart from the protocol's pool, which queued replies can fill while they wait for these
+   * buffers.
+   */
+  private final BufferPool remainders;
+
+  /** Whether a client on this host may be waiting for the space that the last poll has consumed. */
+  private boolean isWindowUpdateDue;
 
   /** The number of peers of older releases, which cannot wake this server. */
   private final AtomicInteger peersWithoutWakeup = new AtomicInteger();
@@ -115,6 +129,8 @@ public final class ObjectStreamServer implements AutoCloseable {
       String address) {
     this.settings = settings;
     this.idle = idle;
+    this.space = new SharedMemorySpace(settings.directory());
+    this.remainders = new BufferPool(settings.memoryBytes());
     this.driver = driver;
     this.responses = new AeronResponseChannelUris(UdpAddresses.otherFreePort(address));
     this.aeronResources = AeronResources.open(driver.directory(), address, responses);
@@ -129,7 +145,7 @@ public final class ObjectStreamServer implements AutoCloseable {
             settings,
             ObjectStreamSafetyRules.ALL,
             handler,
-            tlsTunnelAcceptor.replyStreamFactory(),
+            tlsTunnelAcceptor.replyStreamFactory(remainders),
             System::nanoTime,
             idle::wake);
     this.fromHost = new FrameAssembler(protocol.frameHandler(true));
@@ -156,7 +172,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   public static ObjectStreamServer start(
       ObjectStreamSettings settings, String host, RequestHandler handler) {
     PollerIdleStrategy idle = new PollerIdleStrategy();
-    MediaDriverLauncher.EmbeddedDriver driver = MediaDriverLauncher.launch(settings);
+    MediaDriverLauncher.EmbeddedDriver driver = MediaDriverLauncher.launch(settings, 1);
     try {
       ObjectStreamServer server =
           new ObjectStreamServer(settings, handler, driver, idle, UdpAddresses.freePort(host));
@@ -263,8 +279,22 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
   }
 
+  private void onIpcFragment(DirectBuffer buffer, int offset, int length, Header header) {
+    // A sleeping driver would stall a short stream, so it runs after each eighth of a term.
+    int term = 1 << header.positionBitsToShift();
+    int start = header.termOffset();
+    isWindowUpdateDue |=
+        term < TermLengths.MAX
+            && (start == 0 || start / (term / 8) != header.nextTermOffset() / (term / 8));
+    fromHost.onFragment(buffer, offset, length, header);
+  }
+
   private void receiveRequests() {
-    aeronResources.ipc.poll(fromHost, FRAGMENTS_PER_POLL);
+    aeronResources.ipc.poll(onIpcFragment, FRAGMENTS_PER_POLL);
+    if (isWindowUpdateDue) {
+      isWindowUpdateDue = false;
+      driver.updateWindows();
+    }
     if (aeronResources.udp.poll(tlsTunnelAcceptor, FRAGMENTS_PER_POLL) > 0) {
       // The senders are waiting for a flow control update.
       PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(driver.directory()));
@@ -281,6 +311,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     if (System.nanoTime() - sweptNanos > SWEEP_NANOS) {
       sweptNanos = System.nanoTime();
       protocol.sweep();
+      remainders.trim();
       fromHost.retain(session -> s.ipc.imageBySessionId(session) != null);
       tlsTunnelAcceptor.retain(session -> s.udp.imageBySessionId(session) != null);
       fromNetwork.retain(session -> s.udp.imageBySessionId(session) != null);
@@ -325,16 +356,23 @@ public final class ObjectStreamServer implements AutoCloseable {
     @Override
     public long begin(OsdPerClientState.Origin origin, String channel, int stream) {
       try {
-        driver.checkSpace(1);
+        Image requests = image(origin);
+        DatagramSize datagram = settings.datagram();
+        int term = Math.min(requests.termBufferLength(), TermLengths.MAX);
+        // For both streams, because the last scan has probably not seen that of the requests.
+        space.reserve(TermLengths.connectionBytes(term));
+        String uri =
+            TermLengths.publication(
+                channel.equals(ClientReplyChannel.RESPONSE)
+                    ? responses.replies(requests.correlationId(), stream)
+                    : channel,
+                term,
+                datagram);
         Aeron aeron = aeronResources.client.aeron();
         long registrationId =
-            switch (channel) {
-              case ClientReplyChannel.IPC -> aeron.asyncAddPublication(channel, stream);
-              case ClientReplyChannel.RESPONSE ->
-                  aeron.asyncAddExclusivePublication(
-                      responses.replies(imageId(origin), stream), stream);
-              default -> aeron.asyncAddExclusivePublication(channel, stream);
-            };
+            origin.sameHost()
+                ? aeron.asyncAddPublication(uri, stream)
+                : aeron.asyncAddExclusivePublication(uri, stream);
         PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(driver.directory()));
         return registrationId;
       } catch (AeronException e) {
@@ -342,16 +380,23 @@ public final class ObjectStreamServer implements AutoCloseable {
       }
     }
 
-    private long imageId(OsdPerClientState.Origin origin) {
-      Image image = aeronResources.udp.imageBySessionId(origin.session());
+    @Override
+    public long freeBytes() {
+      return space.estimateFree();
+    }
+
+    private Image image(OsdPerClientState.Origin origin) {
+      Image image =
+          (origin.sameHost() ? aeronResources.ipc : aeronResources.udp)
+              .imageBySessionId(origin.session());
       if (image == null) {
         throw new IllegalStateException("the client has closed its stream");
       }
-      return image.correlationId();
+      return image;
     }
 
     @Override
-    public Optional<FrameSink> pollIpc(long registrationId, int stream) {
+    public Optional<IpcFrameSender> pollIpc(long registrationId, int stream) {
       ConcurrentPublication p;
       try {
         p = aeronResources.client.aeron().getPublication(registrationId);
@@ -371,6 +416,7 @@ public final class ObjectStreamServer implements AutoCloseable {
           new IpcFrameSender(
               p,
               client,
+              driver::updateWindows,
               () -> {
                 peersWithoutWakeup.addAndGet(-other);
                 peersWithWakeup.addAndGet(-neighbour);

@@ -48,6 +48,11 @@ final class ObjectStreamServerProtocol {
 
     void abandon(long registrationId);
 
+    /** Returns the shared memory that is available for further streams. */
+    default long freeBytes() {
+      return Long.MAX_VALUE;
+    }
+
     /** Returns the client's subject, if it is an untrusted client. */
     default Optional<CertificateSubject> untrustedClient(OsdPerClientState.Origin origin) {
       return Optional.empty();
@@ -80,6 +85,15 @@ final class ObjectStreamServerProtocol {
   private final Map<Long, OsdPerClientState> peers = new HashMap<>();
   private final Map<Long, PendingConnection> pendingConnections = new HashMap<>();
   private final NewestConnectionTracker newest = new NewestConnectionTracker();
+
+  /** The unanswered {@link FrameBody.Swap} frames, by connection. */
+  private final Map<Long, ObjectStreamFrameHeader> swaps = new HashMap<>();
+
+  private int enlarged;
+
+  /** The number of connections that are in use and not enlarged. */
+  private int mayGrow;
+
   private int window;
   private int refused;
   private int misdirected;
@@ -124,9 +138,10 @@ final class ObjectStreamServerProtocol {
 
   /** Sends queued replies; returns whether any remain. */
   boolean flushReplies() {
-    if (needingService.isEmpty()) {
+    if (needingService.isEmpty() && swaps.isEmpty()) {
       return false;
     }
+    swaps.values().removeIf(this::answerSwap);
     for (Iterator<OsdPerClientState> i = needingService.iterator(); i.hasNext(); ) {
       OsdPerClientState connectedStreamClient = i.next();
       // Remove before draining, so that a concurrent reply adds it again.
@@ -139,7 +154,52 @@ final class ObjectStreamServerProtocol {
         drop(connectedStreamClient);
       }
     }
-    return !needingService.isEmpty();
+    return !needingService.isEmpty() || !swaps.isEmpty();
+  }
+
+  /** Returns false if the answer has to wait for room in the stream. */
+  private boolean answerSwap(ObjectStreamFrameHeader frame) {
+    OsdPerClientState client = peers.get(frame.connection());
+    if (client == null) {
+      return true;
+    }
+    client.sendRemainder(clock.getAsLong());
+    OsdPerClientState other = peers.get(((FrameBody.Swap) frame.body()).otherConnection());
+    if (other == null || !maySwap(client, other)) {
+      return client.send(swapReply(frame, false)) != FrameSink.SendResult.FULL;
+    }
+    if (client.swapStreams(other, swapReply(frame, true)) == FrameSink.SendResult.FULL) {
+      return false;
+    }
+    other.onReceived(clock.getAsLong());
+    needingService.add(other);
+    countEnlarged();
+    return true;
+  }
+
+  private static ObjectStreamFrameHeader swapReply(ObjectStreamFrameHeader swap, boolean accepted) {
+    return ObjectStreamFrameHeader.control(
+        swap.version(), swap.connection(), new FrameBody.SwapReply(accepted));
+  }
+
+  private boolean maySwap(OsdPerClientState client, OsdPerClientState other) {
+    return other.identity().client() == FrameBody.Swap.standbyClient(client.identity().client())
+        && other.requestsInFlight() == 0
+        && !other.isLost()
+        && replyStreams
+            .untrustedClient(other.origin())
+            .equals(replyStreams.untrustedClient(client.origin()))
+        && other.termBytes() <= Math.max(client.termBytes(), fairShare(client));
+  }
+
+  private void countEnlarged() {
+    enlarged = (int) peers.values().stream().filter(OsdPerClientState::isEnlarged).count();
+    mayGrow =
+        (int) peers.values().stream().filter(p -> !p.isEnlarged() && p.bytesInFlight() > 0).count();
+  }
+
+  private int fairShare(OsdPerClientState client) {
+    return TermLengths.fairShare(enlarged + (client.isEnlarged() ? 0 : 1));
   }
 
   /** Completes the connections whose reply streams are ready, and returns their number. */
@@ -164,7 +224,8 @@ final class ObjectStreamServerProtocol {
                   clock.getAsLong());
           peers.put(o.connection, connectedStreamClient);
           // If the WELCOME is lost, the client repeats its HELLO.
-          FrameSink.SendResult unused = connectedStreamClient.send(welcome(o.connection, o.hello));
+          FrameSink.SendResult unused =
+              connectedStreamClient.send(welcome(o.connection, o.hello, connectedStreamClient));
         } else if (clock.getAsLong() - o.deadlineNanos > 0) {
           i.remove();
           replyStreams.abandon(o.registrationId);
@@ -196,6 +257,7 @@ final class ObjectStreamServerProtocol {
     }
     newest.expire(now);
     resizeWindows();
+    countEnlarged();
     pool.trim();
     if (refused > 0) {
       LOG.warn("event=hello-refused count={} cause=peers limit={}", refused, settings.maxPeers());
@@ -248,7 +310,7 @@ final class ObjectStreamServerProtocol {
     if (known != null) {
       if (known.origin().equals(origin)) {
         known.onReceived(clock.getAsLong());
-        FrameSink.SendResult unused = known.send(welcome(connection, hello));
+        FrameSink.SendResult unused = known.send(welcome(connection, hello, known));
       }
       return;
     }
@@ -311,14 +373,23 @@ final class ObjectStreamServerProtocol {
     return true;
   }
 
-  private ObjectStreamFrameHeader welcome(long connection, FrameBody.Hello hello) {
+  private ObjectStreamFrameHeader welcome(
+      long connection, FrameBody.Hello hello, OsdPerClientState client) {
     int version =
         Math.clamp(hello.newestVersion(), FrameVersion3.NUMBER, ObjectStreamFrameHeader.VERSION);
-    return ObjectStreamFrameHeader.control(version, connection, new FrameBody.Welcome(grant()));
+    return ObjectStreamFrameHeader.control(
+        version, connection, new FrameBody.Welcome(grant(client)));
   }
 
-  private FrameBody.Grant grant() {
-    return new FrameBody.Grant(window, settings.windowRequests(), clock.getAsLong());
+  private FrameBody.Grant grant(OsdPerClientState client) {
+    long free = replyStreams.freeBytes();
+    int term =
+        free < TermLengths.HEADROOM_BYTES / 2
+            ? 0
+            : Math.min(
+                fairShare(client),
+                Math.max(client.termBytes(), TermLengths.affordable(free, mayGrow)));
+    return new FrameBody.Grant(window, settings.windowRequests(), clock.getAsLong(), term);
   }
 
   // ---- requests and replies
@@ -352,16 +423,20 @@ final class ObjectStreamServerProtocol {
           return admit(frame, request, connectedStreamClient);
         }
         case FrameBody.Ping(long clientClock) -> {
-          FrameBody pong = new FrameBody.Pong(grant(), clientClock);
+          FrameBody pong = new FrameBody.Pong(grant(connectedStreamClient), clientClock);
           // If the stream is full, replies are in flight, and they prove liveness too.
           if (connectedStreamClient.send(
                   ObjectStreamFrameHeader.control(frame.version(), frame.connection(), pong))
               == FrameSink.SendResult.GONE) {
             end(frame.connection(), connectedStreamClient);
+          } else if (connectedStreamClient.hasRemainder()) {
+            needingService.add(connectedStreamClient);
           }
         }
         case FrameBody.Bye _ -> end(frame.connection(), connectedStreamClient);
+        case FrameBody.Swap _ -> swaps.put(frame.connection(), frame);
         case FrameBody.Hello _,
+            FrameBody.SwapReply _,
             FrameBody.Welcome _,
             FrameBody.Success _,
             FrameBody.UntypedSuccess _,

@@ -73,7 +73,9 @@ final class OsdFlowControlWindow {
   private boolean pumping;
   private boolean ended;
   private boolean retired;
+  private boolean paused;
   private long usedNanos;
+  private long bulkBytes;
 
   /** Completions that arose under the lock. The thread that releases the lock runs them. */
   private final List<Runnable> deferredCompletions = new ArrayList<>();
@@ -159,9 +161,12 @@ final class OsdFlowControlWindow {
       return SubmitResult.REFUSED;
     }
     p.deadlineNanos = now + p.timeoutNanos();
+    if (bytesInFlight + p.bytes() > TermLengths.LIGHT / 4 || isFull) {
+      bulkBytes += p.bytes();
+    }
     queued.add(p);
     sendQueued(now);
-    return queued.isEmpty() ? SubmitResult.UNDER_WAY : SubmitResult.QUEUED;
+    return queued.isEmpty() && !isBackPressured() ? SubmitResult.UNDER_WAY : SubmitResult.QUEUED;
   }
 
   /** Sends as many queued requests as the window and the stream accept. */
@@ -176,7 +181,12 @@ final class OsdFlowControlWindow {
     }
     pumping = true;
     try {
-      while (out != null && !broken && !ended && !queued.isEmpty() && fits(queued.element())) {
+      while (out != null
+          && !paused
+          && !broken
+          && !ended
+          && !queued.isEmpty()
+          && fits(queued.element())) {
         if (!send(out, queued.remove(), now)) {
           return;
         }
@@ -326,7 +336,40 @@ final class OsdFlowControlWindow {
 
   /** Whether a request fits into the window but the stream is full. */
   synchronized boolean isBackPressured() {
-    return isFull;
+    return isFull || (out != null && out.hasRemainder());
+  }
+
+  /** Continues a partly sent frame; returns whether the stream has accepted more of it. */
+  synchronized boolean sendRemainder(long now) {
+    boolean advanced = out != null && out.hasRemainder() && out.sendRemainder();
+    if (advanced) {
+      fullSince = now;
+    }
+    return advanced;
+  }
+
+  /** Keeps further requests in the queue until {@link #resume}. */
+  synchronized void pause() {
+    paused = true;
+    isFull = false;
+  }
+
+  /** Lets the next {@link #pump} continue on the given stream. */
+  synchronized void resume(FrameSink to) {
+    out = to;
+    paused = false;
+  }
+
+  /** Returns and resets the input of the {@link StreamSizePolicy}. */
+  synchronized long takeBulkBytes() {
+    long bytes = bulkBytes;
+    bulkBytes = 0;
+    return bytes;
+  }
+
+  /** Returns the time since the last submission; 0 if the window is in use or closed. */
+  synchronized long idleNanos(long now) {
+    return isEmpty() && !retired && !ended ? now - usedNanos : 0;
   }
 
   synchronized boolean isEmpty() {

@@ -30,6 +30,19 @@ interface OsdLink {
     return 0;
   }
 
+  /** How long the link has held shared memory without use; 0 if it is in use. Thread-safe. */
+  default long idleNanos(long now) {
+    return 0;
+  }
+
+  /** Ends the link unless it has requests. Later ones go to a new link. Thread-safe. */
+  default void retireIfIdle(long now) {}
+
+  /** Whether its streams have grown for bulk traffic. Thread-safe. */
+  default boolean isEnlarged() {
+    return false;
+  }
+
   String endReason();
 
   /** Whether the link has ended and a new connection may be attempted. */

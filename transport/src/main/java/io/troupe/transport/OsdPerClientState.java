@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.StampedLock;
 
 /**
  * An OSD's state for one client connection: its requests in flight, and the replies queued under
@@ -36,8 +37,19 @@ final class OsdPerClientState {
   }
 
   private final ConnectionId connectionId;
-  private final Origin origin;
-  private final FrameSink out;
+  private Origin origin;
+  private volatile FrameSink out;
+
+  /**
+   * Replying threads hold it shared, so that no reply follows the last frame on a swapped stream.
+   */
+  private final StampedLock swapping = new StampedLock();
+
+  private boolean isEnlarged;
+
+  /** Whether the last {@link #drain} left a part of a frame unsent. */
+  private boolean hadRemainder;
+
   private final BufferPool pool;
   private final ObjectStreamSettings settings;
   private final ObjectStreamSafetyRules rules;
@@ -145,9 +157,9 @@ final class OsdPerClientState {
     }
     // Queued replies go first, or a busy stream would starve them.
     FrameSink.SendResult sendResult =
-        waitingCount.get() > 0 ? FrameSink.SendResult.FULL : out.trySend(frame, payload);
+        waitingCount.get() > 0 ? FrameSink.SendResult.FULL : sendReply(frame, payload);
     return switch (sendResult) {
-      case DONE -> false;
+      case DONE -> out.hasRemainder();
       case GONE -> {
         lost = true;
         yield true;
@@ -157,6 +169,62 @@ final class OsdPerClientState {
         yield true;
       }
     };
+  }
+
+  private FrameSink.SendResult sendReply(ObjectStreamFrameHeader frame, MemorySegment payload) {
+    long stamp = swapping.readLock();
+    try {
+      return out.trySend(frame, payload);
+    } finally {
+      swapping.unlockRead(stamp);
+    }
+  }
+
+  /**
+   * Exchanges streams with an unused connection, if the last frame can be sent on the old stream.
+   */
+  FrameSink.SendResult swapStreams(OsdPerClientState other, ObjectStreamFrameHeader last) {
+    long stamp = swapping.writeLock();
+    try {
+      FrameSink.SendResult sendResult = send(last);
+      if (sendResult == FrameSink.SendResult.DONE) {
+        FrameSink formerOut = out;
+        Origin formerOrigin = origin;
+        out = other.out;
+        origin = other.origin;
+        other.out = formerOut;
+        other.origin = formerOrigin;
+        isEnlarged = termBytes() > TermLengths.LIGHT;
+      }
+      return sendResult;
+    } finally {
+      swapping.unlockWrite(stamp);
+    }
+  }
+
+  boolean hasRemainder() {
+    return out.hasRemainder();
+  }
+
+  int termBytes() {
+    return out.termBytes();
+  }
+
+  boolean isEnlarged() {
+    return isEnlarged;
+  }
+
+  /** Continues a partly sent frame. */
+  void sendRemainder(long now) {
+    synchronized (waiting) {
+      if (out.hasRemainder() && (out.sendRemainder() || !hadRemainder)) {
+        fullSince = now;
+      }
+      hadRemainder = out.hasRemainder();
+      if (hadRemainder && now - fullSince > settings.sendTimeout().toNanos()) {
+        lost = true;
+      }
+    }
   }
 
   private void queueReply(ObjectStreamFrameHeader frame, MemorySegment payload, long now) {
@@ -184,6 +252,7 @@ final class OsdPerClientState {
 
   /** Sends queued replies; returns false if back pressure remains. */
   boolean drain(long now) {
+    sendRemainder(now);
     synchronized (waiting) {
       while (!waiting.isEmpty() && !lost) {
         QueuedReply first = waiting.element();
@@ -208,7 +277,7 @@ final class OsdPerClientState {
           }
         }
       }
-      return true;
+      return lost || !out.hasRemainder();
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.Optional;
  */
 record OsdStreamRoute(
     SharedAeronClient client,
+    int termBytes,
     String requests,
     String replies,
     Optional<AeronResponseChannelUris> responses,
@@ -29,9 +30,10 @@ record OsdStreamRoute(
   }
 
   /** Creates a route through the OSD's driver. Blocks while connecting to it. */
-  static OsdStreamRoute overIpc(StreamEndpoint osd, Optional<Path> wakeupFile) {
+  static OsdStreamRoute overIpc(StreamEndpoint osd, int termBytes, Optional<Path> wakeupFile) {
     return new OsdStreamRoute(
         SharedAeronClient.of(osd.driverDirectory()),
+        termBytes,
         ClientReplyChannel.IPC,
         ClientReplyChannel.IPC,
         Optional.empty(),
@@ -43,8 +45,8 @@ record OsdStreamRoute(
   /**
    * Creates a route through this process's driver and the network. Blocks during the DNS lookup.
    */
-  static OsdStreamRoute overUdp(StreamEndpoint osd, MediaDriverLauncher.EmbeddedDriver own) {
-    own.checkSpace(2); // one stream for requests, one for replies
+  static OsdStreamRoute overUdp(
+      StreamEndpoint osd, int termBytes, MediaDriverLauncher.EmbeddedDriver own) {
     InetSocketAddress osdAddress = UdpAddresses.resolve(osd.udp());
     String localEndpoint = UdpAddresses.freePortTowards(osdAddress);
     Optional<AeronResponseChannelUris> responses =
@@ -57,6 +59,7 @@ record OsdStreamRoute(
     own.remotePeers.incrementAndGet();
     return new OsdStreamRoute(
         client,
+        termBytes,
         ClientReplyChannel.udp(UdpAddresses.text(osdAddress)),
         ClientReplyChannel.udp(localEndpoint),
         responses,
@@ -66,13 +69,17 @@ record OsdStreamRoute(
   }
 
   String subscription(int replyStream) {
-    return responses.map(r -> r.subscription(replies, replyStream)).orElse(replies);
+    return TermLengths.subscription(
+        responses.map(r -> r.subscription(replies, replyStream)).orElse(replies), termBytes);
   }
 
-  String publication(long subscriptionId) {
-    return responses.isPresent()
-        ? AeronResponseChannelUris.requests(requests, subscriptionId)
-        : requests;
+  String publication(long subscriptionId, DatagramSize datagram) {
+    return TermLengths.publication(
+        responses.isPresent()
+            ? AeronResponseChannelUris.requests(requests, subscriptionId)
+            : requests,
+        termBytes,
+        datagram);
   }
 
   /** The {@link ClientReplyChannel} that the client asks the OSD for. */

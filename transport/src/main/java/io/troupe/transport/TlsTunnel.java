@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * Any thread may send frames; everything else runs on the polling thread.
  */
-final class TlsTunnel implements FrameSink, FragmentHandler {
+final class TlsTunnel implements FramePieceSink, FragmentHandler {
   private static final long MAGIC = 0x54726f7570544c53L;
   private static final int CHANNEL = Long.BYTES + Integer.BYTES;
 
@@ -65,6 +65,7 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
   private final FrameAssembler frameAssembler;
   private final UnsafeBuffer record = new UnsafeBuffer(0, 0);
   private volatile boolean closed;
+  private volatile int termBytes;
 
   /** The remaining bytes of the incoming frame. */
   private int missingBytes;
@@ -127,6 +128,7 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
   /** Takes ownership of the outgoing stream. */
   synchronized void setSender(FragmentingDatagramSender sender) {
     out = sender;
+    termBytes = sender.termBytes();
   }
 
   boolean isReady() {
@@ -153,18 +155,52 @@ final class TlsTunnel implements FrameSink, FragmentHandler {
     if (capacity != SendResult.DONE) {
       return capacity;
     }
+    return sendPiece(frame, 0, payload) ? SendResult.DONE : SendResult.GONE;
+  }
+
+  @Override
+  public synchronized int room(int wanted) {
+    if (closed) {
+      return DISCONNECTED;
+    }
+    if (out == null || !byteStreamTransport.isReady() || !flush()) {
+      return 0;
+    }
+    int room = out.room(wanted);
+    return room == DISCONNECTED ? room : room - room / 16; // the rest is for the records' overhead
+  }
+
+  @Override
+  public int termBytes() {
+    return termBytes;
+  }
+
+  @Override
+  public boolean hasRemainder() {
+    return hasUnsent && !closed;
+  }
+
+  @Override
+  public boolean sendRemainder() {
+    return hasUnsent && sendUnsent();
+  }
+
+  @Override
+  public boolean sendPiece(ObjectStreamFrameHeader frame, int offset, MemorySegment piece) {
     byte[] header = new byte[ObjectStreamFrameHeader.BYTES];
     frame.encode(new UnsafeBuffer(header));
     try {
-      if (payload.byteSize() == 0) {
+      if (offset > 0) {
+        byteStreamTransport.send(piece.asByteBuffer());
+      } else if (piece.byteSize() == 0) {
         byteStreamTransport.send(ByteBuffer.wrap(header));
       } else {
-        byteStreamTransport.send(ByteBuffer.wrap(header), payload.asByteBuffer());
+        byteStreamTransport.send(ByteBuffer.wrap(header), piece.asByteBuffer());
       }
-      return SendResult.DONE;
+      return true;
     } catch (IOException e) {
       closed = true;
-      return SendResult.GONE;
+      return false;
     } catch (RuntimeException e) { // the caller closed the memory after part of the frame was sent
       closed = true;
       throw e;

@@ -35,11 +35,13 @@ final class TlsTunnelAcceptor implements FragmentHandler {
 
     long begin(OsdPerClientState.Origin origin, String channel, int stream);
 
-    Optional<FrameSink> pollIpc(long registrationId, int stream);
+    Optional<IpcFrameSender> pollIpc(long registrationId, int stream);
 
     Optional<FragmentingDatagramSender> pollUdp(long registrationId);
 
     void abandon(long registrationId);
+
+    long freeBytes();
   }
 
   private record TunnelEntry(TlsTunnel tunnel, long registrationId, long sinceNanos) {}
@@ -186,7 +188,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
    * Returns the factory for the {@link ObjectStreamServerProtocol}. A client with a tunnel gets its
    * replies through it.
    */
-  ObjectStreamServerProtocol.ReplyStreamFactory replyStreamFactory() {
+  ObjectStreamServerProtocol.ReplyStreamFactory replyStreamFactory(BufferPool remainders) {
     return new ObjectStreamServerProtocol.ReplyStreamFactory() {
       private final Map<Long, TlsTunnel> chosen = new HashMap<>();
 
@@ -219,11 +221,20 @@ final class TlsTunnelAcceptor implements FragmentHandler {
       public Optional<FrameSink> poll(long registrationId, String channel, int stream) {
         TlsTunnel tunnel = chosen.remove(registrationId);
         if (tunnel != null) {
-          return Optional.of(tunnel);
+          return Optional.of(PiecewiseFrameSender.over(tunnel, remainders));
         }
         return channel.equals(ClientReplyChannel.IPC)
-            ? publications.pollIpc(registrationId, stream)
-            : publications.pollUdp(registrationId).map(FrameSink.class::cast);
+            ? publications
+                .pollIpc(registrationId, stream)
+                .map(s -> PiecewiseFrameSender.over(s, remainders))
+            : publications
+                .pollUdp(registrationId)
+                .map(s -> PiecewiseFrameSender.over(s, remainders));
+      }
+
+      @Override
+      public long freeBytes() {
+        return publications.freeBytes();
       }
 
       @Override

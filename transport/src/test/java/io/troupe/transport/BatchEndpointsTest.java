@@ -64,7 +64,7 @@ final class BatchEndpointsTest {
 
   private MediaDriverLauncher.EmbeddedDriver driver(String settings) {
     MediaDriverLauncher.EmbeddedDriver driver =
-        opened(MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(settings)));
+        opened(MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(settings), 1));
     driver.remotePeers.incrementAndGet();
     return driver;
   }

@@ -170,13 +170,13 @@ final class MediaDriverDirectoriesTest {
   @Test
   void refusesStreamThatMayNotFitAndNamesSetting() throws Exception {
     long total = Files.getFileStore(base).getTotalSpace();
-    new SharedMemorySpaceCheck(base, 1 << 20).check(2);
+    new SharedMemorySpace(base).reserve(2 << 20);
     try (RandomAccessFile sparse = new RandomAccessFile(base.resolve("log").toFile(), "rw")) {
       sparse.setLength(Math.min(total, 1L << 42));
     }
 
     assertThatIllegalStateException()
-        .isThrownBy(() -> new SharedMemorySpaceCheck(base, total / 2 + 1).check(2))
+        .isThrownBy(() -> new SharedMemorySpace(base).reserve(total + 1))
         .withMessageContaining("troupe.stream.directory");
   }
 }

@@ -48,7 +48,7 @@ final class MediaDriverLauncherTest {
     System.setProperty(Configuration.SOCKET_SNDBUF_LENGTH_PROP_NAME, "1k"); // less than a datagram
     try {
       for (int i = 0; i < attempts; i++) {
-        assertThatThrownBy(() -> MediaDriverLauncher.launch(settings))
+        assertThatThrownBy(() -> MediaDriverLauncher.launch(settings, 1))
             .isInstanceOf(ConfigurationException.class);
       }
     } finally {
@@ -63,7 +63,7 @@ final class MediaDriverLauncherTest {
   void closingSubscriptionFreesPort() {
     String channel = ClientReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
     try (MediaDriverLauncher.EmbeddedDriver driver =
-            MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(""));
+            MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(""), 1);
         SharedAeronClient client = SharedAeronClient.of(driver.directory())) {
       for (int i = 0; i < 10; i++) {
         Subscription s = client.aeron().addSubscription(channel, STREAM);

@@ -60,6 +60,7 @@ final class MisbehavingStreamClientTest {
       new IpcFrameSender(
           publication,
           PollerWakeupRegistry.waker(PollerWakeupRegistry.Key.ofDriver("none")),
+          () -> {},
           () -> {});
   private final Subscription replies = aeron.aeron().addSubscription("aeron:ipc", REPLIES);
   private final List<ObjectStreamFrameHeader> received = new ArrayList<>();

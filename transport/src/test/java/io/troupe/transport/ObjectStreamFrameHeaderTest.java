@@ -71,7 +71,12 @@ final class ObjectStreamFrameHeaderTest {
 
   private static ObjectStreamFrameHeader anyFrame(Random r) {
     int version = oneOf(r, 3, 4);
-    var grant = new FrameBody.Grant(MAX + natural(r), 1 + r.nextInt(1 << 16), anyLong(r));
+    var grant =
+        new FrameBody.Grant(
+            MAX + natural(r),
+            1 + r.nextInt(1 << 16),
+            anyLong(r),
+            version == 3 ? 0 : TermLengths.MAX);
     int length = 1 + r.nextInt(MAX);
     return switch (r.nextInt(10)) {
       case 0 ->
@@ -282,7 +287,7 @@ final class ObjectStreamFrameHeaderTest {
     "1048576,64,1"
   })
   void refusesWindowsOutOfRange(int bytes, int requests, int payload) {
-    var grant = new FrameBody.Grant(bytes, requests, 0);
+    var grant = new FrameBody.Grant(bytes, requests, 0, 0);
     assertRefused(new FrameBody.Welcome(grant), payload);
     assertRefused(new FrameBody.Pong(grant, 0), payload);
   }

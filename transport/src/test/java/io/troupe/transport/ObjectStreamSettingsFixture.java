@@ -1,5 +1,6 @@
 package io.troupe.transport;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 
 /** Builds stream settings from a test's overrides and suitable defaults. */
@@ -24,7 +25,10 @@ final class ObjectStreamSettingsFixture {
   private ObjectStreamSettingsFixture() {}
 
   static ObjectStreamSettings of(String overrides) {
-    return ObjectStreamSettings.of(
-        ConfigFactory.parseString(overrides).withFallback(ConfigFactory.parseString(DEFAULTS)));
+    return ObjectStreamSettings.of(config(overrides));
+  }
+
+  static Config config(String overrides) {
+    return ConfigFactory.parseString(overrides).withFallback(ConfigFactory.parseString(DEFAULTS));
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.bench.stream;
 
+
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
@@ -66,7 +67,7 @@ public final class ObjectStreamBench implements Callable<Integer> {
     return 0;
   }
 
-  private static TlsCredentials key() {
+  static TlsCredentials key() {
     Instant now = Instant.now();
     return CertificateAuthority.generate(now)
         .issue(CertificateSubject.withNewId("bench", Set.of()), now, Duration.ofDays(1));

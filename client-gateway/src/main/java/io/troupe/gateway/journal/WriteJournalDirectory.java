@@ -22,13 +22,19 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
   private static final String PREFIX = "troupe-writes-";
 
   /**
-   * Both ends of an object stream. Aeron's term buffers are sparse files in the same directory, and
-   * a store into one raises SIGBUS once the file system is full.
+   * For object streams, or three eighths of a small file system. Aeron's larger term buffers are
+   * sparse files in the same directory, and a store into one raises SIGBUS once the file system is
+   * full.
    */
   private static final long RESERVED_BYTES = 192L << 20;
 
   public WriteJournalDirectory(Path directory, VolumeId volume) {
-    this(directory, volume, RESERVED_BYTES);
+    this(directory, volume, reserveOf(directory.toFile().getTotalSpace()));
+  }
+
+  private static long reserveOf(long totalBytes) {
+    // The size is 0 if the directory does not exist yet.
+    return totalBytes == 0 ? RESERVED_BYTES : Math.min(RESERVED_BYTES, totalBytes / 8 * 3);
   }
 
   private RecoveryDirectory<RandomAccessFile> files() {

@@ -25,7 +25,7 @@ import java.util.Optional;
  * <p>MISSING means that a node or mount cannot work here; a note is advisory.
  */
 final class HostPrerequisiteChecks {
-  private static final long SHARED_BYTES = 256L << 20;
+  private static final long SHARED_BYTES = 16L << 20;
   private static final long FREE_BYTES = 1L << 30;
 
   private final SystemdClient systemd = SystemdClient.ofThisProcess();
@@ -66,7 +66,7 @@ final class HostPrerequisiteChecks {
     require(
         free > SHARED_BYTES,
         "shared memory: " + ByteSize.format(free) + " free in " + directory,
-        "connections to OSDs need 256 MiB; start containers with --shm-size=1g");
+        "connections to OSDs need 16 MiB; free some, or start containers with a larger --shm-size");
     if (systemd.deletesAtLogout(directory.toRealPath(), ProcessUser.current().uid())) {
       recommend(
           false,

@@ -1,0 +1,122 @@
+package io.troupe.transport;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Accounts for the space in the drivers' directory. Their larger files are sparse, and a process
+ * gets SIGBUS if it writes to one on a full file system. The full sizes of all processes' files
+ * must therefore fit. Thread-safe.
+ */
+final class SharedMemorySpace {
+  private static final long SCAN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A scan may miss the files of reservations that are younger than this. */
+  private static final long CREATION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final long MIB = 1 << 20;
+
+  /** Left for a mount's other files, and for processes that reserve at the same time. */
+  private static final long MARGIN_BYTES = 2 * MIB;
+
+  private record Reservation(long bytes, long nanos) {}
+
+  private final Path directory;
+  private final List<Reservation> recent = new ArrayList<>();
+  private long freeBytes = Long.MAX_VALUE;
+  private long lastScanNanos = System.nanoTime() - SCAN_INTERVAL_NANOS;
+
+  SharedMemorySpace(Path directory) {
+    this.directory = directory;
+  }
+
+  long total() {
+    return directory.toFile().getTotalSpace();
+  }
+
+  /** Returns the space that no file can grow into. Scans the directory at most once a second. */
+  synchronized long free() {
+    long now = System.nanoTime();
+    if (now - lastScanNanos >= SCAN_INTERVAL_NANOS) {
+      recent.removeIf(r -> now - r.nanos > CREATION_NANOS);
+      try {
+        // The usable space also reflects deleted files that are still mapped, and other users'
+        // files.
+        freeBytes =
+            Math.min(usable(), total() - totalFileSize() - MARGIN_BYTES)
+                - recent.stream().mapToLong(Reservation::bytes).sum();
+      } catch (IOException e) {
+        throw new IllegalStateException("cannot read " + directory + ": " + e.getMessage(), e);
+      }
+      lastScanNanos = System.nanoTime();
+    }
+    return freeBytes;
+  }
+
+  /** Like {@link #free}, but does not scan while the space suffices for the longest terms. */
+  synchronized long estimateFree() {
+    long estimate = Math.min(usable(), freeBytes);
+    return TermLengths.affordable(estimate) == TermLengths.MAX ? estimate : free();
+  }
+
+  private long usable() {
+    return directory.toFile().getUsableSpace() - MARGIN_BYTES;
+  }
+
+  /** Reserves space for files that are about to be created. */
+  synchronized boolean tryReserve(long bytes) {
+    if (Math.min(free(), usable()) < bytes) {
+      return false;
+    }
+    freeBytes -= bytes;
+    recent.add(new Reservation(bytes, System.nanoTime()));
+    return true;
+  }
+
+  /** Reserves space, or throws the {@link #shortage}. */
+  void reserve(long bytes) {
+    if (!tryReserve(bytes)) {
+      throw shortage(bytes);
+    }
+  }
+
+  IllegalStateException shortage(long bytes) {
+    return new IllegalStateException(
+        ("%s has %d MiB, of which %d MiB are available, and data streams need %d MiB: enlarge"
+                + " it (for a container by --shm-size), or set troupe.stream.directory")
+            .formatted(
+                directory, total() / MIB, Math.max(0, free()) / MIB, Math.ceilDiv(bytes, MIB)));
+  }
+
+  private long totalFileSize() throws IOException {
+    long[] sum = {0};
+    Files.walkFileTree(
+        directory,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
+            sum[0] += a.isRegularFile() ? a.size() : 0;
+            return FileVisitResult.CONTINUE;
+          }
+
+          /** Skips files that were just deleted or are not accessible. */
+          @Override
+          public FileVisitResult visitFileFailed(Path file, IOException e) {
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult postVisitDirectory(Path d, IOException e) {
+            return FileVisitResult.CONTINUE;
+          }
+        });
+    return sum[0];
+  }
+}

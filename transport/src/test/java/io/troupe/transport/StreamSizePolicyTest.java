@@ -1,0 +1,48 @@
+package io.troupe.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class StreamSizePolicyTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final long LAN = 200_000;
+  private static final int LIGHT = TermLengths.LIGHT;
+  private static final int MAX = TermLengths.MAX;
+
+  private final StreamSizePolicy policy = new StreamSizePolicy(15 * SECOND, 0);
+
+  @Test
+  void staysSmallForOccasionalLargeRequests() {
+    for (long now = 0; now < 100 * SECOND; now += SECOND) {
+      policy.observe(1 << 20, LAN, now);
+      assertThat(policy.wanted(LIGHT, MAX, now)).isEqualTo(LIGHT);
+    }
+  }
+
+  @Test
+  void growsForOneLargeRequestOnALongPath() {
+    policy.observe(1 << 20, SECOND / 20, 0);
+
+    assertThat(policy.wanted(LIGHT, MAX, 0)).isEqualTo(MAX);
+  }
+
+  @Test
+  void shrinksWhenQuietOrAboveItsShare() {
+    policy.observe(8 << 20, LAN, 0);
+
+    assertThat(policy.wanted(MAX, MAX / 2, 0)).isEqualTo(MAX / 2);
+    assertThat(policy.wanted(MAX, 0, 0)).isEqualTo(LIGHT);
+    assertThat(policy.wanted(MAX, MAX, 14 * SECOND)).isEqualTo(MAX);
+    assertThat(policy.wanted(MAX, MAX, 15 * SECOND)).isEqualTo(LIGHT);
+  }
+
+  @Test
+  void sharesOfAllPeersFitIntoTheBudget() {
+    assertThat(TermLengths.fairShare(20)).isEqualTo(MAX);
+    for (int peers = 1; peers <= 1024; peers++) {
+      assertThat(6L * peers * TermLengths.fairShare(peers))
+          .isLessThanOrEqualTo(TermLengths.BULK_BYTES);
+    }
+  }
+}
