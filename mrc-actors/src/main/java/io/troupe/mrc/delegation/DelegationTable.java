@@ -51,10 +51,10 @@ public final class DelegationTable {
   private static final int RESEND_MILLIS = 400;
 
   /**
-   * The total for all holders, about 30 MB. Each gets an equal share, and at least {@link
-   * #MIN_PER_HOLDER}.
+   * The total for all holders, about 30 MB for each GiB of heap, and at most an eighth of the heap.
+   * Each gets an equal share, and at least {@link #MIN_PER_HOLDER}.
    */
-  private static final int MAX_DELEGATIONS = 1 << 18;
+  private static final int MAX_DELEGATIONS = maxDelegations(Runtime.getRuntime().maxMemory());
 
   private static final int MIN_PER_HOLDER = 16;
   private static final int MAX_RECALLED = 1_024;
@@ -737,5 +737,9 @@ public final class DelegationTable {
   /** The sessions of the holders, including those of idle mounts. */
   public Stream<ActorRef<SessionEvent>> sessions() {
     return holders.values().stream().flatMap(holder -> holder.session.stream());
+  }
+
+  private static int maxDelegations(long heapBytes) {
+    return (int) Math.min(heapBytes >> 10, Math.max(1 << 18, heapBytes >> 12));
   }
 }

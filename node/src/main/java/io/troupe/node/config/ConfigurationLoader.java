@@ -54,6 +54,9 @@ public final class ConfigurationLoader {
     return SettingAliases.withBothNames(programOverrides, defaults)
         .withFallback(SettingAliases.withBothNames(fromKeys, defaults))
         .withFallback(SettingAliases.withBothNames(fromFile, defaults))
+        .withFallback(
+            MemoryScaledDefaults.ofThisProcess(
+                defaults.withFallback(ConfigFactory.defaultReference())))
         .withFallback(defaults)
         .withFallback(ConfigFactory.defaultReference())
         .resolve();

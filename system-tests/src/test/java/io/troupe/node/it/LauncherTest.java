@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -393,5 +394,54 @@ final class LauncherTest {
     assertThat(start("")).contains(BUILT_JAR);
 
     assertThat(dir.resolve("node/target/troupe-node-0-all.jar")).doesNotExist();
+  }
+
+  /** A machine with a cgroup of version 2, whose limit is set on an ancestor. */
+  private String machine(int gib, int cores, String limit, int nodes) {
+    ShellRunner.run(
+        dir,
+        """
+    mkdir -p proc/self sys/fs/cgroup/a/b nodes
+    echo 'MemTotal: %d kB' >proc/meminfo
+    echo 0::/a/b >proc/self/cgroup
+    echo max >sys/fs/cgroup/a/b/memory.max
+    echo %s >sys/fs/cgroup/a/memory.max
+    printf '#!/bin/sh\\necho %d\\n' >tools/nproc
+    chmod +x tools/nproc
+    for n in example $(seq %d); do touch nodes/$n.node; done
+    """
+            .formatted(gib << 20, limit, cores, nodes));
+    return "env -u TROUPE_HEAP -u TROUPE_JAVA_OPTS PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" TROUPE_SYSROOT=. TROUPE_NODE_DIR=nodes ";
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "24, 2, max, 0, bin/troupe node, -XX:+UseSerialGC -Xmx1024m",
+    "256, 64, max, 1, bin/troupe node, -XX:+UseG1GC -Dio.troupe.scale-mib=28672 -Xmx28672m",
+    "256, 64, max, 0, bin/troupe status, -XX:+UseSerialGC -Xmx1024m",
+    "256, 64, max, 12, bin/troupe node --roles osd, -XX:ActiveProcessorCount=10 -Xmx1920m",
+    "16, 4, max, 12, bin/troupe node --roles osd, -Xmx383m -XX:MaxDirectMemorySize=383m",
+    "256, 64, 1073741824, 0, bin/troupe mount, -XX:+UseSerialGC -Dio.troupe.scale-mib=256",
+    "256, 64, max, 0, TROUPE_HEAP=512m bin/troupe node, -XX:+UseSerialGC -Xmx512m",
+    "24, 2, max, 0, TROUPE_MEMORY=4g bin/troupe node, -Xmx1920m"
+  })
+  void sizesTheJvmForItsShareOfTheMachine(
+      int gib, int cores, String limit, int nodes, String command, String options) {
+    assertThat(ShellRunner.run(dir, machine(gib, cores, limit, nodes) + command).replace('\n', ' '))
+        .contains(options);
+  }
+
+  @Test
+  void refusesAnInvalidMemorySize() {
+    for (String size : List.of("4", "1.5g", "100m", "g", "08g")) {
+      assertThat(
+              ShellRunner.run(
+                  dir,
+                  machine(24, 2, "max", 0)
+                      + "TROUPE_MEMORY="
+                      + size
+                      + " bin/troupe node 2>&1 || :"))
+          .contains("TROUPE_MEMORY must be");
+    }
   }
 }

@@ -17,9 +17,14 @@ record OsdStartScripts(Path directory, UserPrincipal user, String launcher, Data
     return """
         #!/bin/sh
         DATA="%s"
+        export TROUPE_NODE_DIR=%s
         exec %s node --data "$DATA" %s "$@"
         """
-        .formatted(data, NodeDefinitions.quote(launcher), options);
+        .formatted(
+            data,
+            NodeDefinitions.quote(directory.toAbsolutePath().toString()),
+            NodeDefinitions.quote(launcher),
+            options);
   }
 
   @Override
