@@ -176,7 +176,9 @@ final class BenchSmokeTest {
   void runsScaleBenchmark() throws IOException {
     Path json = dir.resolve("figures.json");
 
-    assertThat(BenchMain.run("scale", "--labs", "10", "--only=any", "--json", json.toString()))
+    assertThat(
+            BenchMain.run(
+                "scale", "--small", "--labs", "10", "--only=any", "--json", json.toString()))
         .isZero();
 
     Config figures = ConfigFactory.parseFile(json.toFile()).getConfig("ratios");

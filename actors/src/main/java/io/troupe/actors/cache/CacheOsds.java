@@ -32,7 +32,7 @@ public record CacheOsds(ClusterView view, ClusterPolicies policies, VolumeId vol
    * @param isAllowed whether the volume's placement policy and sites allow such files on an OSD
    */
   private boolean areNeeded(Predicate<NodeId> isAllowed) {
-    int width = view.volume(volume).map(v -> v.policy().striping().width()).orElse(1);
+    int width = view.stripeWidth(volume);
     return view.services().stream()
             .filter(s -> !s.drains())
             .map(RegisteredNode::record)

@@ -7,7 +7,9 @@ import io.troupe.actors.policy.LabelPlacement;
 import io.troupe.actors.policy.NodeLabels;
 import io.troupe.actors.policy.PolicyKind;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -66,6 +68,14 @@ public record ClusterPolicies(
   /** Returns a set's placement policy; empty for the default. */
   public String placementOfSet(int set) {
     return KeyedList.ofSetPolicies(sets).find(set).map(OfSet::placement).orElse("");
+  }
+
+  /** Returns the placement policy of each set that does not have the default. */
+  @InternalApi
+  public Map<Integer, String> placementsBySet() {
+    Map<Integer, String> placements = new HashMap<>();
+    sets.forEach(s -> placements.put(s.set(), s.placement()));
+    return placements;
   }
 
   /** Returns the sites of a volume's partition or of a replica set's log. */

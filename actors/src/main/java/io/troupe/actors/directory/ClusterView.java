@@ -144,6 +144,11 @@ public record ClusterView(
     return Optional.empty();
   }
 
+  /** Returns a volume's stripe width; 1 if the volume is unknown. */
+  public int stripeWidth(VolumeId id) {
+    return volume(id).map(v -> v.policy().striping().width()).orElse(1);
+  }
+
   /** Returns the membership of a volume's partition or of a replica set's log. */
   public Optional<PartitionRecord> partition(PartitionId id) {
     int set = ReplicaSet.ofLog(id);

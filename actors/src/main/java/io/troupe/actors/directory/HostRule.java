@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
  * Limits the replicas of a set on one host: to one if there are enough hosts, and otherwise to a
  * minority if that is possible. With still fewer hosts there is no limit.
  *
- * <p>Full and offline OSDs count as available, so that neither a full disk nor an outage lifts the
- * limit. A draining OSD counts until it has left all sets. Pure.
+ * <p>Full, offline and draining OSDs count as available until they are removed, so that only an
+ * operator lifts the limit. Pure.
  */
 public final class HostRule {
   public static final HostRule NONE = new HostRule(List.of(), osd -> true, List.of());
@@ -45,30 +45,28 @@ public final class HostRule {
   public static HostRule of(
       ClusterView view, Predicate<NodeId> isAllowed, List<List<NodeId>> sites) {
     return new HostRule(
-        view.services().stream()
-            .filter(s -> !s.drains() || !view.setsOf(s.record().node()).isEmpty())
-            .map(RegisteredNode::record)
-            .toList(),
-        isAllowed,
-        sites);
+        view.services().stream().map(RegisteredNode::record).toList(), isAllowed, sites);
   }
 
   /**
-   * Returns the candidates that may hold a replica beside the others.
+   * Returns the hosts that may hold no replica beside the others.
    *
    * @param size the final number of replicas
    */
-  public List<NodeRegistration> admitted(
-      List<NodeRegistration> candidates, Collection<NodeId> others, int size) {
+  public Set<String> hostsAtLimit(Collection<NodeId> others, int size) {
     Map<String, Integer> limits = limits(size);
     Map<String, Integer> atLimit = countByHost(others);
     atLimit.entrySet().removeIf(e -> e.getValue() < limits.getOrDefault(e.getKey(), UNLIMITED));
-    return candidates.stream().filter(s -> !atLimit.containsKey(s.host())).toList();
+    return atLimit.keySet();
   }
 
   /** Returns the hosts that have too many of a set's replicas. */
   public List<String> overloadedHosts(ReplicaSet set) {
-    return countByHost(set.replicas()).entrySet().stream()
+    Map<String, Integer> counts = countByHost(set.replicas());
+    if (counts.size() == set.replicas().size()) {
+      return List.of();
+    }
+    return counts.entrySet().stream()
         .filter(
             e ->
                 e.getValue() > 1

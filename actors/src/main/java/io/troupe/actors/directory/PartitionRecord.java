@@ -36,7 +36,7 @@ public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wante
 
   /** Whether the current members equal the target members. */
   public boolean isSettled() {
-    return members.containsAll(wanted) && wanted.containsAll(members);
+    return members.equals(wanted) || (members.containsAll(wanted) && wanted.containsAll(members));
   }
 
   /** How many more members may fail while a majority remains; negative if there is none. */

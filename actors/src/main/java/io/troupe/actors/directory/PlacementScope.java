@@ -21,11 +21,12 @@ public record PlacementScope(
 
   public static PlacementScope of(ClusterView view, ClusterPolicies policies, VolumeId volume) {
     String placement = policies.volume(volume).placement();
+    Map<Integer, String> placements = policies.placementsBySet();
     return new PlacementScope(
         policies.excludedOsds(view, volume),
         view.sets().stream()
             .map(ReplicaSet::number)
-            .filter(set -> !policies.placementOfSet(set).equals(placement))
+            .filter(set -> !placements.getOrDefault(set, "").equals(placement))
             .toList(),
         sitesOf(policies, placement));
   }

@@ -35,7 +35,8 @@ public record ReplicaSet(
   /** The names of all sets' indices in a node's store begin with this. */
   public static final String INDICES = "set-";
 
-  private static final int OSDS_PER_RECOVERY = 4;
+  /** An OSD receives and sends this many repairs at a time: one copies while the other starts. */
+  public static final int REPAIRS_PER_OSD = 2;
 
   /**
    * A coded set's number is 20,000 M + 1,000 K + its rank: 24003 is the third set with the code
@@ -53,13 +54,12 @@ public record ReplicaSet(
   }
 
   /**
-   * Returns how many sets may recover concurrently. Each recovery takes bandwidth from clients on
-   * the set's master and on the backfill target.
+   * Returns the most sets that may recover concurrently.
    *
    * @param osds the number of online OSDs
    */
   public static int healedAtOnce(int osds) {
-    return Math.max(2, osds / OSDS_PER_RECOVERY);
+    return REPAIRS_PER_OSD * Math.max(1, osds);
   }
 
   /** Returns the erasure code of the set with that number, or empty if it keeps copies only. */
@@ -89,6 +89,12 @@ public record ReplicaSet(
     return next - base < (code.isPresent() ? NUMBERS_PER_CODE : NUMBERS_PER_PARITY)
         ? OptionalInt.of(next)
         : OptionalInt.empty();
+  }
+
+  /** Returns how many higher numbers exist for sets with the same code, or without one. */
+  public static int numbersAfter(int number) {
+    int range = codeOf(number).isPresent() ? NUMBERS_PER_CODE : NUMBERS_PER_PARITY;
+    return range - 1 - number % range;
   }
 
   /** Returns how the set protects its data. */

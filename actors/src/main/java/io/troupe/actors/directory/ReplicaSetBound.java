@@ -9,10 +9,13 @@ import java.util.Map;
  * a whole, so small sets fit on nearly full disks, and many OSDs share the recovery of one. Pure.
  */
 public final class ReplicaSetBound {
-  private static final int SETS_PER_DISK = 32;
+  public static final int SETS_PER_DISK = 32;
 
   /** A smaller set is not worth its log and its lease. */
   private static final long MIN_BYTES = 8L << 20;
+
+  /** Only whole segments are coded, so a coded set must be able to collect a few. */
+  private static final long MIN_CODED_BYTES = 1L << 30;
 
   /** Files keep growing in a full set, and moving them is worthwhile only well above the bound. */
   private static final int OVERSIZE_FACTOR = 2;
@@ -38,7 +41,8 @@ public final class ReplicaSetBound {
     for (NodeId osd : set.replicas()) {
       smallest = Math.min(smallest, capacities.getOrDefault(osd, Long.MAX_VALUE));
     }
-    return ofDisk(smallest);
+    return Math.max(
+        ofDisk(smallest), ReplicaSet.codeOf(set.number()).isPresent() ? MIN_CODED_BYTES : 0);
   }
 
   /** Whether the set's recorded size has reached its bound, so that new files go elsewhere. */

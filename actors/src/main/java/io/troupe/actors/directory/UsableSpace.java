@@ -15,13 +15,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Converts the raw space of OSDs into the file data that a volume can store at rest. Space that the
- * present replica sets, hosts and sites leave unreachable does not count. Pure.
+ * Converts the raw space of OSDs into the file data that a volume can store at rest. Space that
+ * hosts, zones and sites leave unreachable does not count. Pure.
  *
  * @param width the volume's stripe width
  */
 public record UsableSpace(
     ClusterView view, PlacementScope scope, Redundancy redundancy, int width) {
+  /** Both are chosen by the home labs of {@code bench scale}. */
+  private static final double STRANDED_PER_USED_BYTE = 0.001;
+
+  private static final double MAX_STRANDED_SHARE = 0.07;
+
   /** Returns what would fit on empty disks. */
   public long totalBytes() {
     return project(NodeRegistration::capacityBytes);
@@ -72,9 +77,73 @@ public record UsableSpace(
                     new FillProjection.Spread(
                         sites(osds, code.shards()), code.dataShards(), hosts.shardLimit(code)));
     // An outage of all sets must not look like a full volume.
-    return sets.isEmpty()
-        ? Arrays.stream(bytes).sum() / redundancy.copies()
-        : projection.fill(sets, width, shards);
+    if (sets.isEmpty()) {
+      return Arrays.stream(bytes).sum() / redundancy.copies();
+    }
+    long future =
+        (shards.isEmpty() && ClusterFeature.BOUNDED_SETS.isEnabled(view))
+            ? inFutureSets(osds, space)
+            : 0;
+    // The present sets can take more, for example while a host is offline.
+    boolean usesAllSpace =
+        future > 0
+            && future == Arrays.stream(bytes).sum() / redundancy.copies()
+            && sets.stream().allMatch(disks -> disks.length == redundancy.copies());
+    if (usesAllSpace) {
+      return future;
+    }
+    long fits = Math.max(future, projection.fill(sets, width, shards));
+    return future == 0 ? fits : fits - strandedBytes(osds, space, fits);
+  }
+
+  /**
+   * If one host has more space than it can use, the others must run out at the same moment. They
+   * miss that by a small part of what they store, which matters only when little is free.
+   */
+  private long strandedBytes(
+      List<RegisteredNode> osds, ToLongFunction<NodeRegistration> space, long fits) {
+    long used =
+        osds.stream()
+            .map(RegisteredNode::record)
+            .mapToLong(s -> s.capacityBytes() - space.applyAsLong(s))
+            .sum();
+    return osds.stream().map(s -> s.record().host()).distinct().count() <= redundancy.copies()
+        ? 0
+        : (long) Math.min(fits * MAX_STRANDED_SHARE, used * STRANDED_PER_USED_BYTE);
+  }
+
+  private long inFutureSets(List<RegisteredNode> osds, ToLongFunction<NodeRegistration> space) {
+
+    FutureSetSpace future =
+        FutureSetSpace.like(
+            servingSets().stream()
+                .map(
+                    set ->
+                        set.replicas().stream()
+                            .flatMap(n -> view.service(n).stream())
+                            .map(RegisteredNode::record)
+                            .toList())
+                .toList());
+    List<NodeRegistration> targets =
+        osds.stream().filter(s -> !s.drains()).map(RegisteredNode::record).toList();
+    return PlacementScope.siteShares(scope.sites(), redundancy.copies()).entrySet().stream()
+        .mapToLong(
+            site -> {
+              Set<NodeId> inSite = Set.copyOf(site.getKey());
+              return future.bytes(
+                  targets.stream().filter(s -> inSite.contains(s.node())).toList(),
+                  space,
+                  site.getValue());
+            })
+        .min()
+        .orElseGet(() -> future.bytes(targets, space, redundancy.copies()));
+  }
+
+  private List<ReplicaSet> servingSets() {
+    Set<Integer> excluded = Set.copyOf(scope.excludedSets());
+    return view.setsWithQuorum().stream()
+        .filter(s -> s.redundancy().equals(redundancy) && !excluded.contains(s.number()))
+        .toList();
   }
 
   private List<RegisteredNode> osds() {
@@ -93,12 +162,7 @@ public record UsableSpace(
   private List<int[]> sets(List<RegisteredNode> osds, HostRule hosts) {
     Map<NodeId, Integer> indices = new HashMap<>();
     osds.forEach(s -> indices.put(s.record().node(), indices.size()));
-    Set<Integer> excluded = Set.copyOf(scope.excludedSets());
-    List<ReplicaSet> serving =
-        view.setsWithQuorum().stream()
-            .filter(s -> s.redundancy().equals(redundancy) && !excluded.contains(s.number()))
-            .toList();
-    return hosts.forNewFiles(serving, width).stream()
+    return hosts.forNewFiles(servingSets(), width).stream()
         .map(
             s ->
                 s.replicas().stream()

@@ -27,6 +27,9 @@ public final class ScaleBench implements Callable<Integer> {
       description = "the number of random home labs (default: ${DEFAULT-VALUE})")
   private int labs = 200;
 
+  @Option(names = "--small", description = "leave out the clusters of 360 to 10,000 OSDs")
+  private boolean isSmall;
+
   @Option(
       names = "--json",
       paramLabel = "FILE",
@@ -48,6 +51,9 @@ public final class ScaleBench implements Callable<Integer> {
     Map<String, Double> figures = new LinkedHashMap<>();
     figures.putAll(print(labs + " home labs", HomeLabScenario.measure(labs)));
     figures.putAll(print("metadata on a disk with 20 ms delay", ColdStatScenario.measure()));
+    if (!isSmall) {
+      figures.putAll(print("servers with 12 disks of 20 TB", LargeClusterScenario.measure()));
+    }
     if (json != null) {
       Files.writeString(
           json,

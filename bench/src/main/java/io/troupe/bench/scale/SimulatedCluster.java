@@ -1,9 +1,12 @@
 package io.troupe.bench.scale;
 
+import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PlacementScope;
+import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.UsableSpace;
@@ -19,22 +22,28 @@ import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.RendezvousPlacement;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.directory.DirServiceSettings;
+import io.troupe.sharding.directory.RepairForecast;
 import io.troupe.sharding.directory.SimulatedDirService;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Modelled disks under the real planner and the real file placement, with three copies. Backfills
- * take no time.
+ * take no time, except in {@link #runBackfills}.
  */
 final class SimulatedCluster {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
@@ -52,18 +61,26 @@ final class SimulatedCluster {
   /** Longer than the planner waits before it creates sets on new OSDs. */
   private static final int QUIET_TICKS = 15;
 
-  private static final int FILES_PER_TICK = 100;
+  /**
+   * Between two heartbeats, clients write at most this part of the capacity and of the free space.
+   */
+  private static final int CAPACITY_DIVISOR = 64;
+
+  private static final int FREE_DIVISOR = 8;
+  private static final Optional<Build> BUILD =
+      Optional.of(new Build("simulated", ProtocolVersions.NEWEST, Instant.EPOCH));
 
   private record Disk(NodeId id, String host, long capacityBytes) {}
 
   private final SimulatedDirService dir = new SimulatedDirService(SETTINGS);
   private final PlacementEvaluator evaluator =
       new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0);
-  private final List<Disk> disks = new ArrayList<>();
+  private final Map<NodeId, Disk> disks = new LinkedHashMap<>();
   private final Map<NodeId, Long> freeBytes = new HashMap<>();
   private final Map<Integer, Long> bytesBySet = new HashMap<>();
   private final Random random;
   private boolean hasSharedAHost;
+  private long movedBytes;
 
   SimulatedCluster(Random random) {
     this.random = random;
@@ -75,7 +92,7 @@ final class SimulatedCluster {
             new NodeId(new UUID(random.nextLong(), random.nextLong())),
             "host" + host,
             capacityBytes);
-    disks.add(disk);
+    disks.put(disk.id(), disk);
     freeBytes.put(disk.id(), capacityBytes);
   }
 
@@ -83,7 +100,7 @@ final class SimulatedCluster {
     tick();
     dir.createSets(COPIES);
     dir.view().sets().forEach(this::checkHosts);
-    settle();
+    tick();
   }
 
   /** Runs the planner until it has nothing left to do. */
@@ -95,16 +112,74 @@ final class SimulatedCluster {
   }
 
   /** Returns whether the planner has changed a set. */
-  private boolean tick() {
-    dir.advance(TICK, disks.stream().map(this::heartbeat).toList());
-    List<ReplicaSet> changed = dir.plan(this::bytes);
-    for (ReplicaSet set : changed) {
+  boolean tick() {
+    List<ReplicaSet> changed = planAfter(TICK);
+    complete(changed);
+    return !changed.isEmpty();
+  }
+
+  private List<ReplicaSet> planAfter(Duration time) {
+    dir.advance(time, disks.values().stream().map(this::heartbeat).toList());
+    return dir.plan(this::bytes);
+  }
+
+  private void complete(List<ReplicaSet> sets) {
+    for (ReplicaSet set : sets) {
       consume(set.keepers().members(), -bytes(set));
       consume(set.replicas(), bytes(set));
-      dir.complete(set);
+      movedBytes += bytes(set);
       checkHosts(set);
     }
-    return !changed.isEmpty();
+    dir.complete(sets);
+  }
+
+  /**
+   * Runs the planner with backfills at the speed of disks, until none of the selected sets is
+   * changing. Returns the time taken.
+   */
+  Duration runBackfills(Predicate<ReplicaSet> isSelected) {
+    SimulatedBackfills backfills = new SimulatedBackfills(disks::containsKey, this::bytes);
+    Duration elapsed = TICK;
+    List<ReplicaSet> changing = planAfter(TICK);
+    while (changing.stream().anyMatch(isSelected)) {
+      SimulatedBackfills.Step step = backfills.untilOneEnds(changing);
+      complete(step.finished());
+      elapsed = elapsed.plus(step.time());
+      changing = planAfter(step.time());
+    }
+    return elapsed;
+  }
+
+  /** Removes a disk, and waits until the DIR is about to replace it. */
+  void lose(NodeId osd) {
+    disks.remove(osd);
+    complete(planAfter(SETTINGS.replaceAfter()));
+  }
+
+  ClusterView view() {
+    return dir.view();
+  }
+
+  /** Returns the bytes that backfills have copied. */
+  long movedBytes() {
+    return movedBytes;
+  }
+
+  RepairForecast forecast() {
+    return new RepairForecast(
+        view(),
+        ClusterPolicies.NONE,
+        view().sets().stream()
+            .map(
+                set ->
+                    new PartitionStatus(
+                        ReplicaSet.log(set.number()),
+                        set.replicas().getFirst(),
+                        1,
+                        1,
+                        List.of(),
+                        bytes(set)))
+            .toList());
   }
 
   /**
@@ -115,6 +190,8 @@ final class SimulatedCluster {
     long written = 0;
     while (written < limitBytes) {
       ClusterView view = dir.view();
+      Map<Integer, ReplicaSet> sets =
+          view.sets().stream().collect(Collectors.toMap(ReplicaSet::number, set -> set));
       List<PlacementCandidates.Candidate> candidates =
           new PlacementCandidates(
                   view,
@@ -123,21 +200,26 @@ final class SimulatedCluster {
                   "",
                   evaluator.weights(view, ClusterPolicies.NONE, ""))
               .list(COPIES.number());
-      for (int i = 0; i < FILES_PER_TICK; i++) {
+      long files =
+          1
+              + Math.min(
+                      optimumBytes() / CAPACITY_DIVISOR,
+                      optimumBytes(d -> free(d.id())) / FREE_DIVISOR)
+                  / fileBytes;
+      for (long i = 0; i < files && written < limitBytes; i++) {
         Result<ReplicaLocationList> placed =
             RendezvousPlacement.place(UNSTRIPED, candidates, random.nextLong());
         if (placed instanceof Result.Failed<ReplicaLocationList> f && f.errno() == Errno.ENOSPC) {
           return written;
         }
-        ReplicaSet set = view.set(placed.orThrow().first().osds().getFirst().set()).orElseThrow();
+        ReplicaSet set =
+            Objects.requireNonNull(sets.get(placed.orThrow().first().osds().getFirst().set()));
         long bytes = set.replicas().stream().mapToLong(this::free).reduce(fileBytes, Math::min);
         consume(set.replicas(), bytes);
         bytesBySet.merge(set.number(), bytes, Long::sum);
         written += bytes;
       }
-      if (tick()) {
-        settle();
-      }
+      tick();
     }
     return written;
   }
@@ -149,9 +231,13 @@ final class SimulatedCluster {
 
   /** Returns the most data that any placement on separate hosts could store. */
   long optimumBytes() {
+    return optimumBytes(Disk::capacityBytes);
+  }
+
+  private long optimumBytes(ToLongFunction<Disk> space) {
     List<Long> hosts =
-        disks.stream()
-            .collect(Collectors.groupingBy(Disk::host, Collectors.summingLong(Disk::capacityBytes)))
+        disks.values().stream()
+            .collect(Collectors.groupingBy(Disk::host, Collectors.summingLong(space)))
             .values()
             .stream()
             .sorted(Comparator.reverseOrder())
@@ -171,8 +257,8 @@ final class SimulatedCluster {
 
   private void checkHosts(ReplicaSet set) {
     hasSharedAHost |=
-        disks.stream()
-                .filter(d -> set.replicas().contains(d.id()))
+        set.replicas().stream()
+                .flatMap(osd -> Stream.ofNullable(disks.get(osd)))
                 .map(Disk::host)
                 .distinct()
                 .count()
@@ -184,11 +270,12 @@ final class SimulatedCluster {
   }
 
   private long free(NodeId osd) {
-    return freeBytes.getOrDefault(osd, 0L);
+    return Math.max(0, freeBytes.getOrDefault(osd, 0L));
   }
 
-  private long bytes(ReplicaSet set) {
-    return bytesBySet.getOrDefault(set.number(), 0L);
+  /** A master reports 1 for an empty set. */
+  long bytes(ReplicaSet set) {
+    return bytesBySet.getOrDefault(set.number(), 1L);
   }
 
   private NodeRegistration heartbeat(Disk disk) {
@@ -199,7 +286,7 @@ final class SimulatedCluster {
         Optional.empty(),
         disk.capacityBytes(),
         free(disk.id()),
-        Optional.empty(),
+        BUILD,
         "",
         Optional.empty(),
         Optional.empty(),

@@ -129,12 +129,7 @@ final class VolumeUsageCollector {
   private Projection project(List<VolumeUsage> usages) {
     ClusterView view = cluster.view();
     PlacementScope scope = PlacementScope.reportedBy(usages);
-    UsableSpace space =
-        new UsableSpace(
-            view,
-            scope,
-            redundancy(usages),
-            view.volume(volume).map(v -> v.policy().striping().width()).orElse(1));
+    UsableSpace space = new UsableSpace(view, scope, redundancy(usages), view.stripeWidth(volume));
     return projections.get(space);
   }
 

@@ -8,6 +8,7 @@ import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.ReplicaSetBound;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.fs.Redundancy;
@@ -18,8 +19,11 @@ import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.PlacementWeights;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Selects the OSDs and replica sets of a DIR view that can receive a volume's data. Pure.
@@ -38,6 +42,12 @@ public record PlacementCandidates(
 
   /** A host in maintenance gets almost no files, until the other OSDs are nearly full. */
   private static final double MAINTENANCE_FACTOR = 1e-6;
+
+  /** A set at its bound gets almost no files while others have space, but never causes ENOSPC. */
+  private static final double FULL_SET_FACTOR = 1e-5;
+
+  /** See {@link #scarcityFactor}. */
+  private static final double SCARCE_FREE_SHARE = 0.2;
 
   /**
    * An OSD or a replica set that can receive data.
@@ -70,16 +80,47 @@ public record PlacementCandidates(
             .filter(avoidedCaches().negate())
             .map(s -> new Candidate(OsdId.of(s.node()), s.freeBytes(), weightOf(s.node())))
             .toList()
-        : setsForNewFiles(replicas).stream().map(this::candidate).toList();
+        : candidates(setsForNewFiles(replicas));
+  }
+
+  /**
+   * Whether new files should wait for the sets that are starting, because the others lack space, or
+   * because so many are full that the rest would grow far beyond their bound.
+   */
+  public boolean awaitsSets(int replicas) {
+    long starting = setsWithQuorum(replicas).filter(ReplicaSet::begins).count();
+    if (starting == 0) {
+      return false;
+    }
+    ReplicaSetBound bound = new ReplicaSetBound(view);
+    List<ReplicaSet> serving = setsForNewFiles(replicas);
+    long open =
+        candidates(serving.stream().filter(set -> !bound.isFull(set)).toList()).stream()
+            .filter(RendezvousPlacement::hasSpace)
+            .count();
+    return open < view.stripeWidth(volume) || open < Math.min(starting, serving.size() - open);
   }
 
   private List<ReplicaSet> setsForNewFiles(int replicas) {
     return HostRule.of(view, weights::allows, PlacementScope.sitesOf(policies, placement))
         .forNewFiles(
-            view.setsWithQuorum().stream()
-                .filter(set -> !set.begins() && matches(set, replicas))
-                .toList(),
-            view.volume(volume).map(v -> v.policy().striping().width()).orElse(1));
+            setsWithQuorum(replicas).filter(set -> !set.begins()).toList(),
+            view.stripeWidth(volume));
+  }
+
+  private Stream<ReplicaSet> setsWithQuorum(int replicas) {
+    Map<Integer, String> placements = policies.placementsBySet();
+    return view.setsWithQuorum().stream()
+        .filter(
+            set ->
+                set.redundancy().number() == replicas
+                    && placements.getOrDefault(set.number(), "").equals(placement));
+  }
+
+  private List<Candidate> candidates(List<ReplicaSet> sets) {
+
+    ReplicaSetBound bound = new ReplicaSetBound(view);
+    return sets.stream().map(set -> candidate(set, bound)).toList();
   }
 
   /** Whether data on this OSD or set has the given {@link Redundancy#number} and may stay there. */
@@ -120,20 +161,41 @@ public record PlacementCandidates(
   }
 
   /** Each write goes to all replicas, so the set has their lowest free space and weight. */
-  private Candidate candidate(ReplicaSet set) {
-    List<NodeRegistration> online =
-        set.keepers().members().stream()
-            .flatMap(n -> view.service(n).stream())
-            .filter(RegisteredNode::online)
-            .map(RegisteredNode::record)
-            .toList();
-    List<NodeRegistration> storing =
-        online.stream().filter(s -> !set.witnesses().contains(s.node())).toList();
-    long free = storing.stream().mapToLong(NodeRegistration::freeBytes).min().orElse(0);
-    double weight = storing.stream().mapToDouble(s -> weights.of(s.node())).min().orElse(0);
+  private Candidate candidate(ReplicaSet set, ReplicaSetBound bound) {
+    long free = Long.MAX_VALUE;
+    double weight = Double.MAX_VALUE;
+    double scarcity = 1;
+    for (NodeId member : set.keepers().members()) {
+      Optional<RegisteredNode> osd = view.service(member).filter(RegisteredNode::online);
+      if (osd.isPresent() && !set.witnesses().contains(member)) {
+        free = Math.min(free, osd.get().record().freeBytes());
+        weight = Math.min(weight, weights.of(member));
+        scarcity *= scarcityFactor(osd.get().record());
+      }
+    }
+    if (weight == Double.MAX_VALUE) {
+      return new Candidate(set.osd(), 0, LAST_RESORT_WEIGHT);
+    }
     if (set.replicas().stream().anyMatch(view::isInMaintenance)) {
       weight *= MAINTENANCE_FACTOR;
     }
+    if (weights.origin() != PlacementWeights.Origin.PLUGIN) {
+      weight *= scarcity;
+    }
+    // The last free bytes of a disk cannot make a set oversized, and may be in reach of no other.
+    if (bound.isFull(set) && bound.isOversized(set, set.recordedBytes() + free)) {
+      weight *= FULL_SET_FACTOR;
+    }
     return new Candidate(set.osd(), free, Math.max(weight, LAST_RESORT_WEIGHT));
+  }
+
+  /**
+   * Steers files away from each disk that is over 80 % full, so that all disks run out together.
+   * Space that is left on a single host cannot be used.
+   */
+  private static double scarcityFactor(NodeRegistration osd) {
+    double left =
+        Math.min(1, osd.freeBytes() / (SCARCE_FREE_SHARE * Math.max(1, osd.capacityBytes())));
+    return left * left * left;
   }
 }

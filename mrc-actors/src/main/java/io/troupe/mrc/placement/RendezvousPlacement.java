@@ -8,6 +8,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.placement.RendezvousHashing;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -19,6 +20,11 @@ import java.util.List;
 public final class RendezvousPlacement {
   /** With less than this an OSD counts as full. */
   private static final long MIN_FREE_BYTES = 1 << 20;
+
+  private record Scored(OsdId osd, double score) {}
+
+  private static final Comparator<Scored> HIGHEST_FIRST =
+      Comparator.comparingDouble(Scored::score).reversed().thenComparing(s -> s.osd().toString());
 
   private RendezvousPlacement() {}
 
@@ -39,27 +45,40 @@ public final class RendezvousPlacement {
               .formatted(width, candidates.size()));
     }
 
-    List<OsdId> chosen =
-        candidates.stream()
-            .filter(c -> c.freeBytes() >= MIN_FREE_BYTES)
-            .sorted(
-                Comparator.comparingDouble((Candidate c) -> score(c, inode))
-                    .reversed()
-                    .thenComparing(c -> c.osd().toString()))
-            .limit(width)
-            .map(Candidate::osd)
-            .toList();
+    List<OsdId> chosen = highest(candidates, width, inode);
     if (chosen.size() < width) {
       return Result.failed(Errno.ENOSPC, "fewer than " + width + " OSDs have free space");
     }
     return Result.ok(new ReplicaLocationList(1, List.of(new ReplicaLocation(striping, chosen))));
   }
 
-  private static double score(Candidate c, long inode) {
+  static boolean hasSpace(Candidate c) {
+    return c.freeBytes() >= MIN_FREE_BYTES;
+  }
+
+  /** Takes one pass, since a large cluster has thousands of candidates for every file. */
+  private static List<OsdId> highest(List<Candidate> candidates, int count, long inode) {
+    List<Scored> best = new ArrayList<>(count + 1);
+    double threshold = Double.NEGATIVE_INFINITY;
+    for (Candidate c : candidates) {
+      double uniform = uniform(c, inode);
+      // The score is below weight / (1 - uniform), which spares most candidates the logarithm.
+      if (hasSpace(c) && c.weight() >= threshold * (1 - uniform)) {
+        best.add(new Scored(c.osd(), RendezvousHashing.score(c.weight(), uniform)));
+        best.sort(HIGHEST_FIRST);
+        if (best.size() > count) {
+          best.removeLast();
+          threshold = best.getLast().score();
+        }
+      }
+    }
+    return best.stream().map(Scored::osd).toList();
+  }
+
+  private static double uniform(Candidate c, long inode) {
     long h = c.osd().uuid().getMostSignificantBits() ^ c.osd().uuid().getLeastSignificantBits();
     h = mix(h ^ mix(inode));
-    double uniform = ((h >>> 11) + 0.5) * 0x1.0p-53;
-    return RendezvousHashing.score(c.weight(), uniform);
+    return ((h >>> 11) + 0.5) * 0x1.0p-53;
   }
 
   /** The finalizer of MurmurHash3. */

@@ -34,6 +34,9 @@ import java.util.Optional;
 final class ClusterViewFilePlacement implements FilePlacement {
   private static final Duration SET_REQUEST_INTERVAL = Duration.ofSeconds(1);
 
+  /** Well below the time for which a client repeats a create. */
+  private static final Duration MAX_WAIT_FOR_SETS = Duration.ofSeconds(10);
+
   private final PartitionId partition;
   private final MetadataKeyValueReader records;
   private final ClusterViewCache dirViewCache;
@@ -42,6 +45,9 @@ final class ClusterViewFilePlacement implements FilePlacement {
 
   /** The candidates by redundancy, for as long as {@link #source} is current. */
   private final Map<Integer, List<Candidate>> cached = new HashMap<>();
+
+  /** The redundancies whose new files wait for new sets. */
+  private final Map<Integer, Deadline> waits = new HashMap<>();
 
   private Optional<PlacementCandidates> source = Optional.empty();
   private Deadline nextSetRequest = Deadline.after(Duration.ZERO);
@@ -69,10 +75,13 @@ final class ClusterViewFilePlacement implements FilePlacement {
     source = Optional.of(candidates);
     int replicas =
         wanted > 0 ? wanted : defaultRedundancy(candidates.view(), candidates.policies());
+    List<Candidate> stores = cached.computeIfAbsent(replicas, r -> refresh(candidates, r));
+    Deadline wait = waits.get(replicas);
+    if (wait != null && !wait.hasExpired()) {
+      return Result.failed(Errno.EAGAIN, "new replica sets are starting");
+    }
     StripingPolicy striping = NamespaceWriter.striping(partition, records);
-    Result<ReplicaLocationList> placed =
-        RendezvousPlacement.place(
-            striping, cached.computeIfAbsent(replicas, candidates::list), inode);
+    Result<ReplicaLocationList> placed = RendezvousPlacement.place(striping, stores, inode);
     if (!(placed instanceof Result.Failed<ReplicaLocationList>(Errno errno, String detail))) {
       return placed;
     }
@@ -83,6 +92,15 @@ final class ClusterViewFilePlacement implements FilePlacement {
     return candidates.placement().isEmpty()
         ? placed
         : Result.failed(errno, detail + " under placement policy " + candidates.placement());
+  }
+
+  private List<Candidate> refresh(PlacementCandidates candidates, int replicas) {
+    if (candidates.awaitsSets(replicas)) {
+      waits.putIfAbsent(replicas, Deadline.after(MAX_WAIT_FOR_SETS));
+    } else {
+      waits.remove(replicas);
+    }
+    return candidates.list(replicas);
   }
 
   @Override

@@ -274,4 +274,14 @@ final class PlacementCandidatesTest {
     assertThat(candidates(view, policies, "").list(1)).hasSize(3);
     assertThat(ExcludedOsds.of(view, policies, new PartitionId(VOLUME, 0), 0)).isEmpty();
   }
+
+  @Test
+  void aFullSetIsALastResortAndFilesWaitOnlyForStartingSets() {
+    ReplicaSet full = set(1, 1, 2).withRecordedBytes(1L << 30);
+    List<PlacementCandidates.Candidate> both = candidates(view(full, set(2, 1, 2))).list(2);
+
+    assertThat(both.getFirst().weight()).isPositive().isLessThan(both.getLast().weight() / 1_000);
+    assertThat(candidates(view(full)).awaitsSets(2)).isFalse();
+    assertThat(candidates(view(full, set(2, 1, 2).beginning(true))).awaitsSets(2)).isTrue();
+  }
 }

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.actors.errors.Errno;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,11 +16,6 @@ import java.util.OptionalLong;
 public final class OsdDiskReserveGuard {
   private static final long REFRESH_NANOS = 100_000_000;
   private static final long REFRESH_BYTES = 16L << 20;
-
-  /** Four segments of the default size. */
-  private static final long MAX_RECOVERY_RESERVE_BYTES = 1L << 30;
-
-  private static final int RECOVERY_RESERVE_DIVISOR = 32;
 
   /** Well below the time for which a client repeats a request. */
   private static final long MAX_WAIT_NANOS = Duration.ofSeconds(10).toNanos();
@@ -75,7 +71,7 @@ public final class OsdDiskReserveGuard {
 
   /** Returns the size of the recovery reserve of a disk. */
   public static long recoveryReserveBytes(long capacityBytes) {
-    return Math.min(MAX_RECOVERY_RESERVE_BYTES, capacityBytes / RECOVERY_RESERVE_DIVISOR);
+    return RecoveryReserve.bytes(capacityBytes);
   }
 
   /**

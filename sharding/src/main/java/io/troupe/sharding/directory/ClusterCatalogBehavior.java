@@ -37,8 +37,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.persistence.typed.PersistenceId;
@@ -64,6 +66,10 @@ final class ClusterCatalogBehavior
   private static final Duration EAGAIN_RETRY_DELAY = Duration.ofMillis(100);
 
   private record Retry() implements DirServiceCommand.Local {}
+
+  /** Ends a round of planning. */
+  private record Planned(CompletableFuture<ReplicaSetPlan> plan)
+      implements DirServiceCommand.Local {}
 
   /** Repeats a request that a partition could not execute yet. */
   private record RetryPartition(RegisteredVolume asked, PartitionId partition)
@@ -95,6 +101,7 @@ final class ClusterCatalogBehavior
 
   private boolean hasOverflow;
   private boolean opened;
+  private boolean isPlanning;
 
   ClusterCatalogBehavior(
       ActorContext<DirServiceCommand> context,
@@ -243,6 +250,7 @@ final class ClusterCatalogBehavior
                 persistAndReply(
                     Result.ok(core.hosts.resumeReplacement(state, time.instant())), c.replyTo()))
         .onCommand(Retry.class, this::retry)
+        .onCommand(Planned.class, this::onPlanned)
         .onCommand(
             RetryPartition.class,
             (state, again) -> {
@@ -317,13 +325,12 @@ final class ClusterCatalogBehavior
           .ifPresent(to -> leadership.group().moveTo(to, () -> {}));
     }
     Optional<ClusterCatalogState> otherSets =
-        core.cancellations
-            .cancel(state, masterBalancer.currentReports(time.instant()), time.instant())
-            .or(() -> core.maintenance.repairSets(state, masterBalancer::bytes, time.instant()))
-            .or(() -> core.maintenance.addSets(state, masterBalancer::bytes, time.instant()));
+        core.cancellations.cancel(
+            state, masterBalancer.currentReports(time.instant()), time.instant());
     if (otherSets.isPresent()) {
       return Effect().persist(otherSets.get()).thenRun(this::publish);
     }
+    startPlanning(state);
     Optional<ClusterCatalogState> fewer = core.services.dropSilentServices(state, time.instant());
     if (fewer.isEmpty()) {
       return Effect().none();
@@ -334,6 +341,29 @@ final class ClusterCatalogBehavior
             "event=forgot-services number={}",
             state.services().size() - fewer.get().services().size());
     return Effect().persist(fewer.get());
+  }
+
+  /** Plans on another thread, so that heartbeats do not wait for it in a large cluster. */
+  private void startPlanning(ClusterCatalogState state) {
+    if (isPlanning || state.sets().isEmpty()) {
+      return;
+    }
+    isPlanning = true;
+    CompletableFuture<ReplicaSetPlan> plan =
+        CompletableFuture.supplyAsync(
+            core.maintenance.round(state, masterBalancer::bytes, time.instant())::plan,
+            context.getSystem().dispatchers().lookup(DispatcherSelector.blocking()));
+    context.pipeToSelf(plan, (result, failure) -> new Planned(plan));
+  }
+
+  private Effect<ClusterCatalogState> onPlanned(ClusterCatalogState state, Planned planned) {
+    isPlanning = false;
+    if (planned.plan().isCompletedExceptionally()) {
+      context.getLog().error("event=planning-failed", planned.plan().exceptionNow());
+      return Effect().none();
+    }
+    Optional<ClusterCatalogState> next = planned.plan().resultNow().applyTo(state);
+    return next.isEmpty() ? Effect().none() : Effect().persist(next.get()).thenRun(this::publish);
   }
 
   private Effect<ClusterCatalogState> heartbeat(

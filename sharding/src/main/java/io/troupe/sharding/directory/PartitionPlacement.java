@@ -125,7 +125,7 @@ final class PartitionPlacement {
               sites.preferred(
                   left, members.stream().map(NodeRegistration::node).toList(), metadataReplicas),
               Comparator.comparing((NodeRegistration s) -> !current.contains(s.node()))
-                  .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(members, s))
+                  .thenComparing(s -> FailureDomainOverlap.of(members, s))
                   .thenComparing(state::isInMaintenance)
                   .thenComparing(s -> load.getOrDefault(s.node(), 0))
                   .thenComparing(s -> s.node().toString()));

@@ -17,13 +17,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the DIR's planner on a cluster view, to tell which replicas it could not place, and why. It
- * covers no shards, and assumes that placement plug-ins allow every OSD. Pure.
+ * covers no shards, and assumes that placement plug-ins allow every OSD. Pure; for one thread.
  */
 public final class RepairForecast {
   /** Why a replica cannot be placed. */
@@ -53,9 +52,13 @@ public final class RepairForecast {
     }
   }
 
+  /** Bounds the work. The disks of further hosts are smaller or emptier. */
+  private static final int MAX_LOSSES = 32;
+
   private final ClusterView view;
   private final SetPlacementRules rules;
   private final Map<Integer, Long> bytesBySet = new HashMap<>();
+  private final OsdLoadTable loads;
 
   public RepairForecast(ClusterView view, ClusterPolicies policies, List<PartitionStatus> reports) {
     this.view = view;
@@ -63,6 +66,7 @@ public final class RepairForecast {
         SetPlacementRules.of(
             view, policies, new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0));
     reports.forEach(p -> bytesBySet.put(ReplicaSet.ofLog(p.partition()), p.bytes()));
+    loads = OsdLoadTable.bySize(rules.siteOf(), view.sets(), online(s -> true), this::bytes);
   }
 
   /**
@@ -70,16 +74,17 @@ public final class RepairForecast {
    * disks, the fullest counts.
    */
   public List<Loss> lossesOfLargestDisks() {
-    Set<NodeId> holders =
-        view.sets().stream().flatMap(s -> s.replicas().stream()).collect(Collectors.toSet());
-    Map<String, NodeRegistration> largest = new LinkedHashMap<>();
-    online(s -> holders.contains(s.record().node())).stream()
+    Map<String, OsdLoad> largest = new LinkedHashMap<>();
+    loads.all().stream()
+        .filter(osd -> !osd.sets.isEmpty())
         .sorted(
-            Comparator.comparingLong(NodeRegistration::capacityBytes)
-                .reversed()
-                .thenComparingLong(NodeRegistration::freeBytes))
-        .forEach(s -> largest.putIfAbsent(s.host(), s));
-    return largest.values().stream().map(s -> new Loss(s, afterLossOf(s.node()::equals))).toList();
+            Comparator.comparingLong((OsdLoad osd) -> -osd.record.capacityBytes())
+                .thenComparingLong(osd -> osd.record.freeBytes()))
+        .forEach(osd -> largest.putIfAbsent(osd.host, osd));
+    return largest.values().stream()
+        .limit(MAX_LOSSES)
+        .map(osd -> new Loss(osd.record, afterLossOf(osd.node()::equals, List.copyOf(osd.sets))))
+        .toList();
   }
 
   /**
@@ -87,23 +92,23 @@ public final class RepairForecast {
    * degraded.
    */
   public List<Obstacle> afterLossOf(Predicate<NodeId> isLost) {
+    return afterLossOf(
+        isLost,
+        view.sets().stream().filter(set -> set.replicas().stream().anyMatch(isLost)).toList());
+  }
+
+  private List<Obstacle> afterLossOf(Predicate<NodeId> isLost, List<ReplicaSet> affected) {
     List<NodeRegistration> online = online(s -> !isLost.test(s.record().node()));
-    List<NodeRegistration> targets = targets(isLost);
+    ReplicaSetRepair repair = new ReplicaSetRepair(rules, loads, online, targets(isLost), isLost);
     Map<Integer, ReplicaSet> sets = new LinkedHashMap<>();
-    List<ReplicaSet> changed = view.sets();
+    affected.forEach(set -> sets.put(set.number(), set));
+    List<ReplicaSet> changed = affected;
     // Each round replaces one member of a set.
-    for (int round = 0; round <= Redundancy.MAX_COPIES && !changed.isEmpty(); round++) {
+    for (int round = 0; round < Redundancy.MAX_COPIES && !changed.isEmpty(); round++) {
+      changed = repair.plan(changed, Integer.MAX_VALUE, osd -> false);
       changed.forEach(set -> sets.put(set.number(), set));
-      changed =
-          ReplicaSetPlacement.repairAtMost(
-              Integer.MAX_VALUE,
-              rules,
-              List.copyOf(sets.values()),
-              online,
-              targets,
-              isLost,
-              this::bytes);
     }
+    affected.forEach(set -> loads.replace(sets.getOrDefault(set.number(), set), set));
     return sets.values().stream()
         .flatMap(
             set ->
@@ -116,11 +121,8 @@ public final class RepairForecast {
 
   /** Returns why a healthy replica cannot leave its OSD, if it cannot. */
   public Optional<Obstacle> obstacleToMove(ReplicaSet set, NodeId from) {
-    return rules.successors(set, from::equals, targets(from::equals)).stream()
-            .anyMatch(
-                t ->
-                    t.hasRoom()
-                        && ReplicaSetPlacement.fits(t, set, view.sets().stream(), this::bytes))
+    return successors(set, from::equals)
+            .anyMatch(osd -> ReplicaSetBalancer.hasSpace(osd, bytes(set), true))
         ? Optional.empty()
         : Optional.of(obstacle(set, from, targetCause(set, from::equals)));
   }
@@ -132,27 +134,35 @@ public final class RepairForecast {
   public List<String> separatingHosts(ReplicaSet set) {
     return rules.hosts().apply(set).overloadedHosts(set).isEmpty()
         ? List.of()
-        : rules.successors(set, osd -> false, targets(osd -> false)).stream()
-            .map(NodeRegistration::host)
-            .distinct()
-            .sorted()
-            .toList();
+        : successors(set, osd -> false).map(osd -> osd.host).distinct().sorted().toList();
   }
 
   private Cause repairCause(
       ReplicaSet set, NodeId lost, Predicate<NodeId> isLost, List<NodeRegistration> online) {
-    if (set.keepers().spare(ReplicaSetPlacement.nodes(online)::contains) < 0) {
+    if (set.keepers().spare(n -> !isLost.test(n) && !loads.of(List.of(n)).isEmpty()) < 0) {
       return Cause.NO_QUORUM;
     }
     return rules.sites(set).isCutOff(lost, online) ? Cause.SITE_OFFLINE : targetCause(set, isLost);
   }
 
   private Cause targetCause(ReplicaSet set, Predicate<NodeId> leaves) {
-    List<NodeRegistration> targets = targets(leaves);
-    if (rules.allowed(set, targets).stream().allMatch(t -> set.storesBlocks(t.node()))) {
-      return Cause.NO_OSD;
+    if (successors(set, leaves).findAny().isPresent()) {
+      return Cause.NO_SPACE;
     }
-    return rules.successors(set, leaves, targets).isEmpty() ? Cause.NO_HOST : Cause.NO_SPACE;
+    return rules.allowed(set, targets(leaves)).stream().allMatch(t -> set.storesBlocks(t.node()))
+        ? Cause.NO_OSD
+        : Cause.NO_HOST;
+  }
+
+  private Stream<OsdLoad> successors(ReplicaSet set, Predicate<NodeId> leaves) {
+    return view.services().stream()
+        .filter(RepairForecast::isTarget)
+        .flatMap(s -> loads.of(List.of(s.record().node())).stream())
+        .filter(rules.successors(set, leaves));
+  }
+
+  private static boolean isTarget(RegisteredNode osd) {
+    return !osd.drains() && osd.record().storageFault().isEmpty();
   }
 
   private Obstacle obstacle(ReplicaSet set, NodeId osd, Cause cause) {
@@ -166,8 +176,7 @@ public final class RepairForecast {
   }
 
   private List<NodeRegistration> targets(Predicate<NodeId> leaves) {
-    return online(
-        s -> !s.drains() && s.record().storageFault().isEmpty() && !leaves.test(s.record().node()));
+    return online(s -> isTarget(s) && !leaves.test(s.record().node()));
   }
 
   private List<NodeRegistration> online(Predicate<RegisteredNode> selected) {
@@ -175,6 +184,7 @@ public final class RepairForecast {
   }
 
   private long bytes(ReplicaSet set) {
-    return bytesBySet.getOrDefault(set.number(), 0L);
+    long reported = bytesBySet.getOrDefault(set.number(), 0L);
+    return reported > 0 ? reported : set.recordedBytes();
   }
 }

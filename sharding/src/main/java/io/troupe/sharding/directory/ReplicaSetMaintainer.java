@@ -1,17 +1,23 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /** Repairs, rebalances and adds replica sets as OSDs come and go. Pure; called every second. */
 final class ReplicaSetMaintainer {
@@ -50,136 +56,187 @@ final class ReplicaSetMaintainer {
   }
 
   /**
-   * Replaces lost OSDs in replica sets, and then draining or overloaded ones. Empty if there is
-   * nothing to do.
+   * Takes a snapshot for a round of planning.
    *
-   * @param bytes the size of a set, or 0 if unknown
+   * @param reportedBytes the size of a set, or 0 if unknown
    */
-  Optional<ClusterCatalogState> repairSets(
-      ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
-    if (state.sets().isEmpty()) {
-      return Optional.empty();
-    }
-    List<NodeRegistration> online = liveness.onlineOsds(state, now);
-    List<NodeRegistration> eligibleOsds = liveness.eligibleOsds(state, now);
-    Function<List<NodeRegistration>, List<ReplicaSet>> repairOn =
-        targets ->
-            ReplicaSetPlacement.repair(
-                planner.rules(state, now),
-                state.sets(),
-                online,
-                targets,
-                liveness.needsReplacement(state, now),
-                bytes);
-    // A host in maintenance is the last resort, because its stop would interrupt the backfill.
-    List<NodeRegistration> staying =
-        eligibleOsds.stream().filter(s -> !state.isInMaintenance(s)).toList();
-    List<ReplicaSet> healed = repairOn.apply(staying);
-    if (healed.isEmpty() && staying.size() < eligibleOsds.size()) {
-      healed = repairOn.apply(eligibleOsds);
-    }
-    if (!healed.isEmpty()) {
-      return Optional.of(state.with(healed));
-    }
-    List<ReplicaSet> witnessed =
-        witnesses.changes(state, eligibleOsds, liveness.needsReplacement(state, now), now);
-    if (!witnessed.isEmpty()) {
-      return Optional.of(state.with(witnessed));
-    }
-    if (now.isBefore(nextMove) || !ReplicaSetPlacement.isStable(state.sets(), online)) {
-      return Optional.empty();
-    }
-    Optional<ReplicaSet> moved = move(state, online, bytes, now);
-    if (moved.isEmpty()
-        || state.sets().stream()
-            .flatMap(set -> set.replicas().stream())
-            .noneMatch(state.draining()::contains)) {
-      // drains are not paced, since an operator may be waiting
-      nextMove = now.plus(MOVE_INTERVAL);
-    }
-    return moved.map(m -> state.with(List.of(m)));
+  Round round(ClusterCatalogState state, ToLongFunction<ReplicaSet> reportedBytes, Instant now) {
+    return new Round(state, reportedBytes, now);
   }
 
-  private Optional<ReplicaSet> move(
-      ClusterCatalogState state,
-      List<NodeRegistration> online,
-      ToLongFunction<ReplicaSet> bytes,
-      Instant now) {
-    Set<NodeId> leaving = new HashSet<>(state.draining());
-    online.stream().filter(s -> s.storageFault().isPresent()).forEach(s -> leaving.add(s.node()));
-    return ReplicaSetPlacement.move(
-        planner.rules(state, now),
-        state.sets(),
-        online,
-        leaving::contains,
-        !limits.balanceInterval().isZero() && state.maintenance().isEmpty(),
-        bytes);
-  }
+  /** A round may run on any thread, but only after the previous one has ended. */
+  final class Round {
+    private final ClusterCatalogState state;
+    private final Instant now;
+    private final ClusterView view;
+    private final SetPlacementRules rules;
+    private final List<NodeRegistration> online;
+    private final List<NodeRegistration> eligible;
+    private final Predicate<NodeId> needsReplacement;
+    private final Map<Integer, Long> reportedBytes = new HashMap<>();
 
-  /**
-   * Adds sets up to the number of eligible OSDs, once the existing sets are rebalanced. Empty if
-   * there is nothing to do.
-   *
-   * @param bytes the size of a set, or 0 if unknown
-   */
-  Optional<ClusterCatalogState> addSets(
-      ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
-    List<NodeRegistration> eligibleOsds = liveness.eligibleOsds(state, now);
-    List<NodeRegistration> steady =
-        eligibleOsds.stream().filter(s -> liveness.isOnlineFor(s, MIN_STABLE_UPTIME, now)).toList();
-    if (steady.size() < eligibleOsds.size()
-        && !steady.stream().allMatch(s -> liveness.isOnlineFor(s, MAX_GROWTH_DELAY, now))) {
-      return Optional.empty();
+    /** The OSDs that should have a set each; none while more are starting. */
+    private final List<NodeRegistration> steady;
+
+    private Round(ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
+      this.state = state;
+      this.now = now;
+      view = planner.osdView(state, now);
+      rules = planner.rules(view, state.policies());
+      online = liveness.onlineOsds(state, now);
+      eligible = liveness.eligibleOsds(state, now);
+      needsReplacement = liveness.needsReplacement(state, now);
+      state.sets().forEach(set -> reportedBytes.put(set.number(), bytes.applyAsLong(set)));
+      List<NodeRegistration> stable =
+          eligible.stream().filter(s -> liveness.isOnlineFor(s, MIN_STABLE_UPTIME, now)).toList();
+      steady =
+          (stable.size() == eligible.size()
+                  || stable.stream().allMatch(s -> liveness.isOnlineFor(s, MAX_GROWTH_DELAY, now)))
+              ? stable
+              : List.of();
     }
-    ClusterCatalogState next = state;
-    for (String policy : usedPlacements(state)) {
-      SetPlacementRules rules = planner.rules(next, now);
-      Optional<ReplicaSet> sample =
-          next.sets().stream()
-              .filter(rules.hasPlacement(policy))
-              .findFirst()
-              .filter(rules::mayRebalance);
-      if (sample.isPresent()) {
-        SiteRule sites = rules.sites(sample.get());
-        List<ReplicaSet> more =
-            ReplicaSetPlacement.additionalSets(
-                sites,
-                rules.hosts().apply(sample.get()),
-                next.sets(),
-                rules.hasPlacement(policy),
-                rules.allowed(sample.get(), steady));
-        next = next.withNewSets(WitnessPlacement.forNew(sites, next, more, steady), policy);
+
+    ReplicaSetPlan plan() {
+      return new ReplicaSetPlan(state, grow(repairSets().or(this::addSets).orElse(state)));
+    }
+
+    /**
+     * Replaces lost OSDs in replica sets, and then draining or overloaded ones. Empty if there is
+     * nothing to do.
+     */
+    Optional<ClusterCatalogState> repairSets() {
+      OsdLoadTable loads = loads();
+      // A host in maintenance is the last resort, because its stop would interrupt the backfill.
+      List<ReplicaSet> changed =
+          new ReplicaSetRepair(rules, loads, online, eligible, needsReplacement)
+              .plan(state.sets(), ReplicaSet.REPAIRS_PER_OSD, state.nodesInMaintenance()::contains);
+      if (changed.isEmpty()) {
+        changed = witnesses.changes(rules, state, eligible, needsReplacement, now);
       }
+      if (changed.isEmpty() && !now.isBefore(nextMove)) {
+        changed = moves(loads);
+        // Drains are not paced, since an operator may be waiting.
+        if (loads.of(state.draining()).stream().allMatch(osd -> osd.sets.isEmpty())) {
+          nextMove = now.plus(MOVE_INTERVAL);
+        }
+      }
+      return changed.isEmpty() ? Optional.empty() : Optional.of(state.with(changed));
     }
-    return Optional.of(next)
-        .filter(
-            s ->
-                s.sets().size() > state.sets().size()
-                    && state.maintenance().isEmpty()
-                    && !sizeLimit.isFull(s)
-                    && isRebalanced(state, bytes, now));
-  }
 
-  private static List<String> usedPlacements(ClusterCatalogState state) {
-    return Stream.concat(
-            Stream.of(""), state.policies().volumes().stream().map(v -> v.names().placement()))
-        .distinct()
-        .toList();
-  }
+    private List<ReplicaSet> moves(OsdLoadTable loads) {
+      Set<NodeId> leaving = new HashSet<>(state.draining());
+      online.stream().filter(s -> s.storageFault().isPresent()).forEach(s -> leaving.add(s.node()));
+      return new ReplicaSetBalancer(rules, loads, leaving::contains)
+          .plan(state.sets(), !limits.balanceInterval().isZero() && state.maintenance().isEmpty());
+    }
 
-  /**
-   * Whether no set is moving or about to. Load is counted in replicas, so empty sets would use up
-   * the share of new OSDs and leave the data on the old ones. A set with an offline member may move
-   * once that member returns.
-   */
-  private boolean isRebalanced(
-      ClusterCatalogState state, ToLongFunction<ReplicaSet> bytes, Instant now) {
-    List<NodeRegistration> online = liveness.onlineOsds(state, now);
-    Set<NodeId> onlineNodes = ReplicaSetPlacement.nodes(online);
-    return ReplicaSetPlacement.isStable(state.sets(), online)
-        && state.sets().stream()
-            .flatMap(s -> s.keepers().keepers().stream())
-            .allMatch(liveness.needsReplacement(state, now).or(onlineNodes::contains))
-        && move(state, online, bytes, now).isEmpty();
+    /**
+     * Adds sets up to the number of eligible OSDs, once the existing sets are rebalanced. Empty if
+     * there is nothing to do.
+     */
+    Optional<ClusterCatalogState> addSets() {
+      ClusterCatalogState next = state;
+      for (List<ReplicaSet> kind : kinds(state)) {
+        ReplicaSet sample = kind.getFirst();
+        List<NodeRegistration> osds = rules.allowed(sample, steady);
+        int needed = sample.redundancy().minOsds();
+        if (kind.size() < osds.size()
+            && needed <= osds.size()
+            && rules.sites(sample).fits(osds, needed)) {
+          List<ReplicaSet> more =
+              ReplicaSetPlacement.missing(
+                  rules.sites(sample),
+                  rules.hosts().apply(sample),
+                  next.sets(),
+                  Set.copyOf(kind)::contains,
+                  sample.redundancy(),
+                  osds,
+                  0);
+          next = with(next, sample, more.stream().map(s -> s.beginning(true)).toList(), steady);
+        }
+      }
+      return Optional.of(next)
+          .filter(
+              s ->
+                  s.sets().size() > state.sets().size()
+                      && state.maintenance().isEmpty()
+                      && isRebalanced());
+    }
+
+    /** Records the sizes of the sets, and adds successors for those that fill up. */
+    private ClusterCatalogState grow(ClusterCatalogState planned) {
+      if (!ClusterFeature.BOUNDED_SETS.isEnabled(state.protocol())
+          || planned.sets().size() > state.sets().size()) {
+        return planned;
+      }
+      ReplicaSetGrowth growth = new ReplicaSetGrowth(rules, view, this::bytes);
+      ClusterCatalogState next = planned.with(growth.resized(planned.sets()));
+      List<NodeRegistration> staying =
+          eligible.stream().filter(s -> !state.isInMaintenance(s)).toList();
+      for (List<ReplicaSet> kind : kinds(next)) {
+        ReplicaSet sample = kind.getFirst();
+        next =
+            with(
+                next,
+                sample,
+                growth.successors(next.sets(), kind, rules.allowed(sample, staying)),
+                staying);
+      }
+      return next;
+    }
+
+    /**
+     * Groups the sets of the usable policies by policy and redundancy. Every existing redundancy
+     * counts, since only the MRCs know which are in use.
+     */
+    private Collection<List<ReplicaSet>> kinds(ClusterCatalogState catalog) {
+      return catalog.sets().stream()
+          .filter(rules::mayRebalance)
+          .collect(
+              Collectors.groupingBy(
+                  set -> Map.entry(rules.placement().apply(set), set.redundancy()),
+                  LinkedHashMap::new,
+                  Collectors.toList()))
+          .values();
+    }
+
+    private ClusterCatalogState with(
+        ClusterCatalogState catalog,
+        ReplicaSet sample,
+        List<ReplicaSet> created,
+        List<NodeRegistration> osds) {
+      if (created.isEmpty()) {
+        return catalog;
+      }
+      ClusterCatalogState next =
+          catalog.withNewSets(
+              WitnessPlacement.forNew(rules.sites(sample), catalog, created, osds),
+              rules.placement().apply(sample));
+      return sizeLimit.isFull(next) ? catalog : next;
+    }
+
+    /**
+     * Whether no set is moving or about to. Small sets are balanced by their number, so empty sets
+     * would use up the share of new OSDs. A set with an offline member may move once that member
+     * returns.
+     */
+    private boolean isRebalanced() {
+      OsdLoadTable loads = loads();
+      return state.sets().stream().noneMatch(loads::isBackfilling)
+          && state.sets().stream()
+              .flatMap(s -> s.keepers().keepers().stream())
+              .allMatch(needsReplacement.or(ReplicaSetPlacement.nodes(online)::contains))
+          && moves(loads).isEmpty();
+    }
+
+    private OsdLoadTable loads() {
+      return OsdLoadTable.bySize(rules.siteOf(), state.sets(), online, this::bytes);
+    }
+
+    /** A new master of the DIR has only the recorded sizes at first. */
+    private long bytes(ReplicaSet set) {
+      long reported = reportedBytes.getOrDefault(set.number(), 0L);
+      return reported > 0 ? reported : set.recordedBytes();
+    }
   }
 }

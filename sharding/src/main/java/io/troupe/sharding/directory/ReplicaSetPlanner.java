@@ -1,6 +1,7 @@
 package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.HostRule;
 import io.troupe.actors.directory.NodeRegistration;
@@ -125,7 +126,8 @@ final class ReplicaSetPlanner {
             osdView(state, now),
             ReplicaSetPlacement.nodes(allowed(state, policy, state.services(), now))::contains,
             PlacementScope.sitesOf(state.policies(), policy));
-    Predicate<ReplicaSet> sharesPolicy = rules(state, now).hasPlacement(policy);
+    Predicate<ReplicaSet> sharesPolicy =
+        rules(osdView(state, now), state.policies()).hasPlacement(policy);
     List<ReplicaSet> missing =
         ReplicaSetPlacement.missing(
             sites,
@@ -198,8 +200,8 @@ final class ReplicaSetPlanner {
         Errno.EINVAL, "replicas must be 1 to " + Redundancy.MAX_COPIES + ", not " + replicas);
   }
 
-  SetPlacementRules rules(ClusterCatalogState state, Instant now) {
-    return SetPlacementRules.of(osdView(state, now), state.policies(), placement);
+  SetPlacementRules rules(ClusterView view, ClusterPolicies policies) {
+    return SetPlacementRules.of(view, policies, placement);
   }
 
   /** Returns the OSDs among these that a placement policy allows. */
@@ -216,7 +218,7 @@ final class ReplicaSetPlanner {
    * The current services and sets. Unlike {@link DirServiceStateMachine#view}, it may be called for
    * a state that is not stored yet.
    */
-  private ClusterView osdView(ClusterCatalogState state, Instant now) {
+  ClusterView osdView(ClusterCatalogState state, Instant now) {
     return new ClusterView(
         ViewVersion.NONE,
         state.services().stream()

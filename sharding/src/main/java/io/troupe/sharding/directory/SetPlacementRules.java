@@ -6,6 +6,7 @@ import io.troupe.actors.directory.HostRule;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.PlacementEvaluator;
 import io.troupe.sharding.PlacementWeights;
@@ -13,37 +14,46 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * What the placement policies mean for replica sets at one moment.
+ * What the placement policies mean for replica sets at one moment. It caches its answers, and is
+ * for one thread at a time.
  *
  * @param weights the answer of each set's policy; empty if every OSD is allowed
  * @param hosts the host rule of each set
  */
 record SetPlacementRules(
-    ClusterPolicies policies,
+    Function<NodeId, String> siteOf,
+    Function<ReplicaSet, String> placement,
     Function<ReplicaSet, Optional<PlacementWeights>> weights,
     Function<ReplicaSet, HostRule> hosts) {
   /** The rules of a cluster in which all sets have the default policy, and may share hosts. */
   static final SetPlacementRules DEFAULT =
-      new SetPlacementRules(ClusterPolicies.NONE, set -> Optional.empty(), set -> HostRule.NONE);
+      new SetPlacementRules(node -> "", set -> "", set -> Optional.empty(), set -> HostRule.NONE);
 
   static SetPlacementRules of(
       ClusterView view, ClusterPolicies policies, PlacementEvaluator evaluator) {
+    Map<Integer, String> placements = policies.placementsBySet();
+    Function<ReplicaSet, String> placementOf = set -> placements.getOrDefault(set.number(), "");
+    Map<String, PlacementWeights> answers = new HashMap<>();
     Function<ReplicaSet, Optional<PlacementWeights>> weights =
         set ->
-            policies.placementOfSet(set.number()).isEmpty()
-                ? Optional.empty()
-                : Optional.of(evaluator.weightsOfSet(view, policies, set.number()));
+            Optional.ofNullable(placements.get(set.number()))
+                .map(
+                    placement ->
+                        answers.computeIfAbsent(
+                            placement, p -> evaluator.weightsOfSet(view, policies, set.number())));
     Map<String, HostRule> hosts = new HashMap<>();
     return new SetPlacementRules(
-        policies,
+        SiteRule.index(policies),
+        placementOf,
         weights,
         set ->
             hosts.computeIfAbsent(
-                policies.placementOfSet(set.number()),
+                placementOf.apply(set),
                 placement ->
                     HostRule.of(
                         view,
@@ -55,20 +65,23 @@ record SetPlacementRules(
   }
 
   /**
-   * Returns the targets that may take over a replica, regardless of their free space.
+   * Selects the OSDs that may take over a replica, regardless of their free space.
    *
    * @param leaves selects that replica, and any other that does not stay
    */
-  List<NodeRegistration> successors(
-      ReplicaSet set, Predicate<NodeId> leaves, List<NodeRegistration> targets) {
-    return hosts
-        .apply(set)
-        .admitted(
-            allowed(set, targets).stream()
-                .filter(t -> !set.storesBlocks(t.node()) && !leaves.test(t.node()))
-                .toList(),
-            set.replicas().stream().filter(leaves.negate()).toList(),
-            set.replicas().size());
+  Predicate<OsdLoad> successors(ReplicaSet set, Predicate<NodeId> leaves) {
+    Set<String> closed =
+        hosts
+            .apply(set)
+            .hostsAtLimit(
+                set.replicas().stream().filter(leaves.negate()).toList(), set.replicas().size());
+    Optional<PlacementWeights> policy = weights.apply(set);
+    List<NodeId> storing = set.keepers().keepers().stream().filter(set::storesBlocks).toList();
+    return osd ->
+        !closed.contains(osd.host)
+            && !storing.contains(osd.node())
+            && !leaves.test(osd.node())
+            && (policy.isEmpty() || policy.get().allows(osd.node()));
   }
 
   /** Returns the OSDs that may become replicas of a set. */
@@ -90,11 +103,11 @@ record SetPlacementRules(
   }
 
   SiteRule sites(ReplicaSet set) {
-    return SiteRule.ofSet(policies, set);
+    return new SiteRule(SiteList.inPlacement(placement.apply(set)), siteOf);
   }
 
   /** Selects the sets of one policy. */
-  Predicate<ReplicaSet> hasPlacement(String placement) {
-    return set -> policies.placementOfSet(set.number()).equals(placement);
+  Predicate<ReplicaSet> hasPlacement(String policy) {
+    return set -> placement.apply(set).equals(policy);
   }
 }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * The DIR's planning of replica sets on a simulated clock, for {@code bench scale}. The caller
@@ -27,12 +28,15 @@ public final class SimulatedDirService {
   /** Advances the clock, and then receives a heartbeat from each of these OSDs. */
   public void advance(Duration time, List<NodeRegistration> running) {
     now = now.plus(time);
-    for (NodeRegistration osd : running) {
-      if (!core.liveness.hasHeartbeat(osd.node())) {
-        state = state.with(osd);
-      }
-      core.liveness.recordHeartbeat(osd, now);
+    List<NodeRegistration> added =
+        running.stream().filter(osd -> !core.liveness.hasHeartbeat(osd.node())).toList();
+    if (!added.isEmpty()) {
+      state =
+          state
+              .withServices(Stream.concat(state.services().stream(), added.stream()).toList())
+              .withCommonProtocol(osd -> false);
     }
+    running.forEach(osd -> core.liveness.recordHeartbeat(osd, now));
   }
 
   /** Creates the sets for a new volume with the default placement. */
@@ -45,23 +49,24 @@ public final class SimulatedDirService {
    * #complete}.
    */
   public List<ReplicaSet> plan(ToLongFunction<ReplicaSet> bytes) {
-    state =
-        core.maintenance
-            .repairSets(state, bytes, now)
-            .or(() -> core.maintenance.addSets(state, bytes, now))
-            .orElse(state);
+    state = core.maintenance.round(state, bytes, now).plan().applyTo(state).orElse(state);
     return state.sets().stream().filter(s -> s.begins() || !s.keepers().isSettled()).toList();
   }
 
-  /** Records that a set serves with its target members. */
-  public void complete(ReplicaSet set) {
-    PartitionRecord group = set.keepers();
+  /** Records that sets serve with their target members. */
+  public void complete(List<ReplicaSet> sets) {
     state =
         state.with(
-            List.of(
-                set.beginning(false)
-                    .keptBy(
-                        new PartitionRecord(group.view() + 1, group.wanted(), group.wanted()))));
+            sets.stream()
+                .map(
+                    set ->
+                        set.beginning(false)
+                            .keptBy(
+                                new PartitionRecord(
+                                    set.keepers().view() + 1,
+                                    set.keepers().wanted(),
+                                    set.keepers().wanted())))
+                .toList());
   }
 
   public ClusterView view() {

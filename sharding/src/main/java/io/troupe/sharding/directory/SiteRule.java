@@ -2,38 +2,44 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.NodeRegistration;
-import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.SiteList;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.policy.NodeLabels;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
  * Applies a volume's sites to the members of its replica sets and partitions. Without sites, every
  * choice is equal. Pure.
  */
-record SiteRule(SiteList sites, ClusterPolicies policies) {
-  static final SiteRule NONE = new SiteRule(SiteList.NONE, ClusterPolicies.NONE);
+record SiteRule(SiteList sites, Function<NodeId, String> siteOf) {
+  static final SiteRule NONE = new SiteRule(SiteList.NONE, node -> "");
 
   static SiteRule ofPlacement(ClusterPolicies policies, String placement) {
-    return new SiteRule(SiteList.inPlacement(placement), policies);
+    return new SiteRule(SiteList.inPlacement(placement), index(policies));
   }
 
-  static SiteRule ofSet(ClusterPolicies policies, ReplicaSet set) {
-    return ofPlacement(policies, policies.placementOfSet(set.number()));
+  /** Returns {@link ClusterPolicies#siteOf} as a lookup in constant time. */
+  static Function<NodeId, String> index(ClusterPolicies policies) {
+    Map<NodeId, String> sites = new HashMap<>();
+    policies.nodes().forEach(n -> sites.put(n.node(), NodeLabels.siteIn(n.labels())));
+    return node -> sites.getOrDefault(node, "");
   }
 
   /** Returns the nodes that are in any of the sites. */
   List<NodeRegistration> allowed(List<NodeRegistration> nodes) {
     return sites.isEmpty()
         ? nodes
-        : nodes.stream().filter(s -> sites.allows(policies.siteOf(s.node()))).toList();
+        : nodes.stream().filter(s -> sites.allows(siteOf.apply(s.node()))).toList();
   }
 
   /**
@@ -68,8 +74,8 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
    */
   boolean isCutOff(NodeId member, List<NodeRegistration> online) {
     return !sites.isEmpty()
-        && sites.allows(policies.siteOf(member))
-        && inSite(online, policies.siteOf(member)).isEmpty();
+        && sites.allows(siteOf.apply(member))
+        && inSite(online, siteOf.apply(member)).isEmpty();
   }
 
   /**
@@ -121,12 +127,12 @@ record SiteRule(SiteList sites, ClusterPolicies policies) {
   }
 
   List<NodeRegistration> inSite(List<NodeRegistration> nodes, String site) {
-    return nodes.stream().filter(s -> policies.siteOf(s.node()).equals(site)).toList();
+    return nodes.stream().filter(s -> siteOf.apply(s.node()).equals(site)).toList();
   }
 
   private List<String> vacancies(List<NodeId> members, int size) {
     return sites.isEmpty()
         ? List.of()
-        : sites.vacancies(members.stream().map(policies::siteOf).toList(), size);
+        : sites.vacancies(members.stream().map(siteOf).toList(), size);
   }
 }

@@ -66,7 +66,7 @@ final class VolumePlanner {
     }
     Result<RegisteredVolume> planned =
         PartitionPlacement.partitions(
-                new SiteRule(sites, state.policies()),
+                new SiteRule(sites, state.policies()::siteOf),
                 state,
                 metadataReplicas,
                 partitions,
@@ -160,7 +160,7 @@ final class VolumePlanner {
     }
     Result<RegisteredVolume> moved =
         PartitionPlacement.moveTo(
-            new SiteRule(sites, state.policies()),
+            new SiteRule(sites, state.policies()::siteOf),
             state,
             volume.get(),
             change.metadataReplicas(),

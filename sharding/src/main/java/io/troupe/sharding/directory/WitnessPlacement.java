@@ -12,9 +12,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Gives each set of two replicas a witness: a third OSD that votes, so that either replica can
@@ -40,14 +44,14 @@ final class WitnessPlacement {
     if (!ClusterFeature.RESILIENCE.isEnabled(state.protocol())) {
       return created;
     }
-    Map<NodeId, Integer> load = load(state.sets());
+    Candidates candidates = new Candidates(state, eligible);
     List<ReplicaSet> result = new ArrayList<>();
     for (ReplicaSet set : created) {
       Optional<NodeId> witness =
           set.needsWitness()
-              ? best(sites, set, state.services(), eligible, load).map(NodeRegistration::node)
+              ? candidates.best(sites, set).map(NodeRegistration::node)
               : Optional.empty();
-      witness.ifPresent(n -> load.merge(n, 1, Integer::sum));
+      witness.ifPresent(candidates::assign);
       ReplicaSet planned = set.wanting(set.replicas(), witness);
       result.add(planned.keptBy(PartitionRecord.first(planned.keepers().wanted())));
     }
@@ -62,6 +66,7 @@ final class WitnessPlacement {
    * @param needsReplacement whether an OSD is to be replaced
    */
   List<ReplicaSet> changes(
+      SetPlacementRules rules,
       ClusterCatalogState state,
       List<NodeRegistration> eligible,
       Predicate<NodeId> needsReplacement,
@@ -71,23 +76,26 @@ final class WitnessPlacement {
     }
     List<ReplicaSet> sets = state.sets().stream().filter(ReplicaSet::needsWitness).toList();
     trackLeaving(sets, ReplicaSetPlacement.nodes(eligible), now);
-    Map<NodeId, Integer> load = load(sets);
+    if (sets.isEmpty()) {
+      return List.of();
+    }
+    Candidates candidates = new Candidates(state, eligible);
     List<ReplicaSet> changed = new ArrayList<>();
     for (ReplicaSet set : sets) {
-      SiteRule sites = SiteRule.ofSet(state.policies(), set);
-      Optional<NodeRegistration> best = best(sites, set, state.services(), eligible, load);
+      SiteRule sites = rules.sites(set);
+      Optional<NodeRegistration> best = candidates.best(sites, set);
       Optional<NodeId> next = best.map(NodeRegistration::node);
       boolean isVacant =
           set.witness()
               .filter(n -> !needsReplacement.test(n) && !state.draining().contains(n))
               .isEmpty();
       boolean isFaulty =
-          ReplicaSetPlacement.records(state.services(), set.witness().stream().toList()).stream()
+          candidates.records(set.witness().stream().toList()).stream()
               .anyMatch(witness -> witness.storageFault().isPresent());
-      if ((isVacant || best.filter(b -> isFaulty || isBetter(sites, b, set, eligible)).isPresent())
+      if ((isVacant || best.filter(b -> isFaulty || candidates.isBetter(sites, b, set)).isPresent())
           && !next.equals(set.witness())
           && next.filter(n -> leaving.containsKey(new Member(set.number(), n))).isEmpty()) {
-        next.ifPresent(n -> load.merge(n, 1, Integer::sum));
+        next.ifPresent(candidates::assign);
         changed.add(set.wanting(set.replicas(), next));
       }
     }
@@ -104,44 +112,73 @@ final class WitnessPlacement {
     }
   }
 
-  /**
-   * Whether the candidate is better placed than the working witness, which is replaced only while
-   * its set is healthy.
-   */
-  private static boolean isBetter(
-      SiteRule sites, NodeRegistration candidate, ReplicaSet set, List<NodeRegistration> eligible) {
-    return set.keepers().isSettled()
-        && ReplicaSetPlacement.nodes(eligible).containsAll(set.keepers().members())
-        && ReplicaSetPlacement.records(eligible, set.witnesses()).stream()
-            .allMatch(witness -> preference(sites, set, eligible).compare(candidate, witness) < 0);
-  }
+  /** The eligible OSDs, ordered by the number of sets that they witness. */
+  private static final class Candidates {
+    private final Map<NodeId, NodeRegistration> registered = new HashMap<>();
+    private final Map<NodeId, Integer> load = new HashMap<>();
+    private final NavigableSet<NodeId> eligible =
+        new TreeSet<>(
+            Comparator.comparingInt((NodeId n) -> load.getOrDefault(n, 0))
+                .thenComparing(NodeId::uuid));
 
-  /** A witness stores small files in its index, so it stays in the volume's sites too. */
-  private static Optional<NodeRegistration> best(
-      SiteRule sites,
-      ReplicaSet set,
-      List<NodeRegistration> registered,
-      List<NodeRegistration> eligible,
-      Map<NodeId, Integer> load) {
-    return sites.allowed(eligible).stream()
-        .filter(s -> !set.storesBlocks(s.node()))
-        .min(
-            preference(sites, set, registered)
-                .thenComparing(s -> load.getOrDefault(s.node(), 0))
-                .thenComparing(s -> s.node().toString()));
-  }
+    Candidates(ClusterCatalogState state, List<NodeRegistration> osds) {
+      state.sets().forEach(s -> s.witness().ifPresent(n -> load.merge(n, 1, Integer::sum)));
+      Stream.concat(state.services().stream(), osds.stream())
+          .forEach(s -> registered.put(s.node(), s));
+      osds.forEach(s -> eligible.add(s.node()));
+    }
 
-  private static Comparator<NodeRegistration> preference(
-      SiteRule sites, ReplicaSet set, List<NodeRegistration> osds) {
-    List<NodeRegistration> replicas = ReplicaSetPlacement.records(osds, set.replicas());
-    return Comparator.comparing(ReplicaSetPlacement::isFull)
-        .thenComparingInt(s -> sites.misplaced(set.replicas(), s.node()))
-        .thenComparing(s -> ReplicaSetPlacement.FailureDomainOverlap.of(replicas, s));
-  }
+    void assign(NodeId witness) {
+      eligible.remove(witness);
+      load.merge(witness, 1, Integer::sum);
+      eligible.add(witness);
+    }
 
-  private static Map<NodeId, Integer> load(List<ReplicaSet> sets) {
-    Map<NodeId, Integer> load = new HashMap<>();
-    sets.forEach(s -> s.witness().ifPresent(n -> load.merge(n, 1, Integer::sum)));
-    return load;
+    List<NodeRegistration> records(List<NodeId> nodes) {
+      return nodes.stream().flatMap(n -> Stream.ofNullable(registered.get(n))).toList();
+    }
+
+    /**
+     * Whether the candidate is better placed than the working witness, which is replaced only while
+     * its set is healthy.
+     */
+    boolean isBetter(SiteRule sites, NodeRegistration candidate, ReplicaSet set) {
+      return set.keepers().isSettled()
+          && eligible.containsAll(set.keepers().members())
+          && records(set.witnesses()).stream()
+              .allMatch(witness -> preference(sites, set).compare(candidate, witness) < 0);
+    }
+
+    /** A witness stores small files in its index, so it stays in the volume's sites too. */
+    Optional<NodeRegistration> best(SiteRule sites, ReplicaSet set) {
+      Comparator<NodeRegistration> preference = preference(sites, set);
+      Optional<NodeRegistration> best = Optional.empty();
+      for (NodeId node : eligible) {
+        NodeRegistration osd = Objects.requireNonNull(registered.get(node));
+        if (!set.storesBlocks(node)
+            && !sites.allowed(List.of(osd)).isEmpty()
+            && (best.isEmpty() || preference.compare(osd, best.get()) < 0)) {
+          best = Optional.of(osd);
+          if (isIdeal(sites, set, osd)) {
+            break;
+          }
+        }
+      }
+      return best;
+    }
+
+    private boolean isIdeal(SiteRule sites, ReplicaSet set, NodeRegistration osd) {
+      List<NodeRegistration> replicas = records(set.replicas());
+      return !OsdLoad.isFull(osd)
+          && sites.misplaced(set.replicas(), osd.node()) == 0
+          && FailureDomainOverlap.of(replicas, osd).equals(FailureDomainOverlap.of(replicas));
+    }
+
+    private Comparator<NodeRegistration> preference(SiteRule sites, ReplicaSet set) {
+      List<NodeRegistration> replicas = records(set.replicas());
+      return Comparator.comparing(OsdLoad::isFull)
+          .thenComparingInt(s -> sites.misplaced(set.replicas(), s.node()))
+          .thenComparing(s -> FailureDomainOverlap.of(replicas, s));
+    }
   }
 }

@@ -71,7 +71,7 @@ final class HostMaintenanceTest {
           core.hosts
               .expire(state, now, now)
               .or(() -> core.cancellations.cancel(state, reports(), now))
-              .or(() -> core.maintenance.repairSets(state, set -> 1, now))
+              .or(() -> core.maintenance.round(state, set -> 1, now).repairSets())
               .orElse(state);
     }
   }

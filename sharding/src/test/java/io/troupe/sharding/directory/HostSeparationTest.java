@@ -88,8 +88,11 @@ final class HostSeparationTest {
             view(),
             ClusterPolicies.NONE,
             new PlacementEvaluator(PolicyRegistry.withBuiltIn(List.of()), () -> 0));
-    return ReplicaSetPlacement.move(rules, sets, online(), node(draining)::equals, false, set -> 50)
-        .map(ReplicaSet::replicas);
+    return new ReplicaSetBalancer(
+            rules,
+            OsdLoadTable.bySize(rules.siteOf(), sets, online(), set -> 50),
+            node(draining)::equals)
+        .plan(sets, false).stream().findFirst().map(ReplicaSet::replicas);
   }
 
   private List<RepairForecast.Cause> afterLossOf(int osd) {
@@ -135,11 +138,11 @@ final class HostSeparationTest {
   }
 
   @Test
-  void anEmptyDrainingHostDoesNotCount() {
+  void anEmptyDrainingHostCountsUntilItIsRemoved() {
     add(true, 900, 10, 11, 20, 30);
     osds.computeIfPresent(30, (n, s) -> s.draining(true));
 
-    assertThat(rule().overloadedHosts(set(1, 10, 11, 20))).isEmpty();
+    assertThat(rule().overloadedHosts(set(1, 10, 11, 20))).containsExactly("h1");
   }
 
   @Test

@@ -54,7 +54,7 @@ final class ReplicaSetGrowthTest {
                 build);
         core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
-      core.maintenance.addSets(state, set -> 0, now).ifPresent(next -> state = next);
+      core.maintenance.round(state, set -> 0, now).addSets().ifPresent(next -> state = next);
     }
   }
 
@@ -117,7 +117,7 @@ final class ReplicaSetGrowthTest {
 
     state = core.services.heartbeat(state, failing, now).orThrow().orElseThrow();
 
-    assertThat(core.maintenance.repairSets(state, set -> 1, now).orElseThrow().sets())
+    assertThat(core.maintenance.round(state, set -> 1, now).repairSets().orElseThrow().sets())
         .filteredOn(set -> !set.keepers().isSettled())
         .singleElement()
         .satisfies(

@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
@@ -91,8 +92,50 @@ class ReplicaSetPlacementTest {
 
   private static List<ReplicaSet> repair(
       List<ReplicaSet> known, List<NodeRegistration> online, Predicate<NodeId> gone) {
-    return ReplicaSetPlacement.repair(
-        SetPlacementRules.DEFAULT, known, online, online, gone, set -> 0);
+    return repair(known, online, online, gone, set -> 0);
+  }
+
+  private static List<ReplicaSet> repair(
+      List<ReplicaSet> known,
+      List<NodeRegistration> online,
+      List<NodeRegistration> targets,
+      Predicate<NodeId> gone,
+      ToLongFunction<ReplicaSet> bytes) {
+    return new ReplicaSetRepair(
+            SetPlacementRules.DEFAULT,
+            OsdLoadTable.bySize(n -> "", known, online, bytes),
+            online,
+            targets,
+            gone)
+        .plan(known, ReplicaSet.REPAIRS_PER_OSD, n -> false);
+  }
+
+  private static Optional<ReplicaSet> move(
+      List<ReplicaSet> known,
+      List<NodeRegistration> online,
+      Predicate<NodeId> drains,
+      boolean balances,
+      ToLongFunction<ReplicaSet> bytes) {
+    return new ReplicaSetBalancer(
+            SetPlacementRules.DEFAULT, OsdLoadTable.bySize(n -> "", known, online, bytes), drains)
+        .plan(known, balances).stream().findFirst();
+  }
+
+  private static List<NodeId> sourceAndTarget(ReplicaSet set) {
+    List<NodeId> members = set.keepers().members();
+    return Stream.concat(
+            Stream.of(members.getFirst()),
+            set.replicas().stream().filter(n -> !members.contains(n)))
+        .toList();
+  }
+
+  @Test
+  void aRepairTakesTheLastFreeBytesAndHalfOfTheRecoveryReserve() {
+    List<ReplicaSet> all = List.of(set(1, 1, 2, 3));
+    List<NodeRegistration> left = List.of(osd(2, 100), osd(3, 100), osd(4, 100));
+
+    assertThat(repair(all, left, left, node(1)::equals, set -> 110)).hasSize(1);
+    assertThat(repair(all, left, left, node(1)::equals, set -> 120)).isEmpty();
   }
 
   @Test
@@ -140,7 +183,7 @@ class ReplicaSetPlacementTest {
 
     assertThat(repair(List.of(five, fiveWithoutTwo, three), osdsWithout(9, 1, 2), gone))
         .extracting(ReplicaSet::number)
-        .containsExactly(3, 2);
+        .containsExactly(3, 2, 1);
   }
 
   /** With many OSDs, each carries little of the repair load. */
@@ -148,7 +191,10 @@ class ReplicaSetPlacementTest {
   void repairConcurrencyGrowsWithOsdCount() {
     List<ReplicaSet> known = IntStream.range(1, 10).mapToObj(i -> set(i, 1, i + 1, i + 2)).toList();
 
-    assertThat(repair(known, osdsWithout(21, 1), node(1)::equals)).hasSize(5);
+    assertThat(repair(known, osdsWithout(21, 1), node(1)::equals))
+        .hasSize(9)
+        .extracting(s -> s.replicas().getLast())
+        .doesNotHaveDuplicates();
   }
 
   /** Such sets cannot change until a member returns. */
@@ -172,9 +218,7 @@ class ReplicaSetPlacementTest {
         .extracting(ReplicaSet::number)
         .containsExactly(3);
     List<ReplicaSet> whole = Stream.concat(stuck.stream(), Stream.of(set(3, 4, 5, 6))).toList();
-    assertThat(
-            ReplicaSetPlacement.move(
-                SetPlacementRules.DEFAULT, whole, online, node(4)::equals, false, set -> 0))
+    assertThat(move(whole, online, node(4)::equals, false, set -> 0))
         .hasValueSatisfying(s -> assertThat(s.number()).isEqualTo(3));
   }
 
@@ -198,10 +242,11 @@ class ReplicaSetPlacementTest {
         all.stream()
             .map(s -> s.number() == 3 ? s : s.keptBy(s.keepers().wanting(nodes(2, 3, 4))))
             .toList();
-    assertThat(ReplicaSetPlacement.isStable(stuck, online)).isTrue();
+    assertThat(stuck)
+        .noneMatch(OsdLoadTable.bySize(n -> "", stuck, online, set -> 0)::isBackfilling);
     List<NodeRegistration> more = Stream.concat(online.stream(), Stream.of(osd(5, 900L))).toList();
     assertThat(repair(stuck, more, node(1)::equals))
-        .hasSize(3)
+        .hasSize(ReplicaSet.REPAIRS_PER_OSD)
         .allSatisfy(
             s ->
                 assertThat(s.keepers().wanted())
@@ -217,24 +262,14 @@ class ReplicaSetPlacementTest {
     List<NodeRegistration> left = online.subList(1, 4);
     Predicate<NodeId> one = node(1)::equals;
 
-    assertThat(
-            ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, all, left, left, one, set -> 293))
-        .isEmpty();
-    assertThat(
-            ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, one, true, set -> 293))
-        .isEmpty();
-    assertThat(
-            ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, all, left, left, one, set -> 60))
-        .hasSize(2);
-    assertThat(
-            ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, one, true, set -> 60))
-        .isPresent();
+    assertThat(repair(all, left, left, one, set -> 293)).isEmpty();
+    assertThat(move(all, online, one, true, set -> 293)).isEmpty();
+    assertThat(repair(all, left, left, one, set -> 60)).hasSize(3);
+    assertThat(move(all, online, one, true, set -> 60)).isPresent();
 
     // Each set would fit alone, but there is only one OSD for both.
     List<ReplicaSet> two = List.of(set(1, 1, 2, 3), set(2, 1, 2, 3));
-    assertThat(
-            ReplicaSetPlacement.repair(SetPlacementRules.DEFAULT, two, left, left, one, set -> 60))
-        .hasSize(1);
+    assertThat(repair(two, left, left, one, set -> 70)).hasSize(1);
   }
 
   private static List<NodeId> nodes(int... numbers) {
@@ -247,13 +282,7 @@ class ReplicaSetPlacementTest {
     moving = moving.keptBy(moving.keepers().wanting(nodes(1, 2, 4)));
 
     List<ReplicaSet> healed =
-        ReplicaSetPlacement.repair(
-            SetPlacementRules.DEFAULT,
-            List.of(moving),
-            osds(5),
-            osdsWithout(5, 4),
-            gone -> false,
-            set -> 0);
+        repair(List.of(moving), osds(5), osdsWithout(5, 4), gone -> false, set -> 0);
 
     assertThat(healed)
         .singleElement()
@@ -265,21 +294,20 @@ class ReplicaSetPlacementTest {
       List<ReplicaSet> known, List<NodeRegistration> online, Predicate<NodeId> drains, int atMost) {
     List<ReplicaSet> all = new ArrayList<>(known);
     for (int moves = 0; ; moves++) {
-      Optional<ReplicaSet> moved =
-          ReplicaSetPlacement.move(SetPlacementRules.DEFAULT, all, online, drains, true, set -> 0);
+      Optional<ReplicaSet> moved = move(all, online, drains, true, set -> 0);
       if (moved.isEmpty()) {
         return all;
       }
       assertThat(moves).isLessThan(atMost);
       assertThat(moved.get().keepers().isSettled()).isFalse();
       all.removeIf(s -> s.number() == moved.get().number());
-      // No second move starts while one is in progress.
+      // No second move uses the OSDs of the first.
       List<ReplicaSet> underWay = new ArrayList<>(all);
       underWay.add(moved.get());
       assertThat(
-              ReplicaSetPlacement.move(
-                  SetPlacementRules.DEFAULT, underWay, online, drains, true, set -> 0))
-          .isEmpty();
+              move(underWay, online, drains, true, set -> 0).stream()
+                  .flatMap(s -> sourceAndTarget(s).stream()))
+          .doesNotContainAnyElementsOf(sourceAndTarget(moved.get()));
       PartitionRecord k = moved.get().keepers();
       assertThat(k.wanted()).doesNotHaveDuplicates().hasSameSizeAs(k.members());
       all.add(moved.get().keptBy(new PartitionRecord(k.view() + 1, k.wanted(), k.wanted())));
@@ -303,10 +331,7 @@ class ReplicaSetPlacementTest {
     List<ReplicaSet> three =
         ReplicaSetPlacement.missing(
             SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
-    assertThat(
-            ReplicaSetPlacement.move(
-                SetPlacementRules.DEFAULT, three, osds(3), node(1)::equals, true, set -> 0))
-        .isEmpty();
+    assertThat(move(three, osds(3), node(1)::equals, true, set -> 0)).isEmpty();
   }
 
   @Test
@@ -315,10 +340,7 @@ class ReplicaSetPlacementTest {
         ReplicaSetPlacement.missing(
             SiteRule.NONE, HostRule.NONE, List.of(), any -> true, new Redundancy(3), osds(3), 1);
 
-    assertThat(
-            ReplicaSetPlacement.move(
-                SetPlacementRules.DEFAULT, all, osds(9).subList(1, 9), n -> false, true, set -> 0))
-        .isEmpty();
+    assertThat(move(all, osds(9).subList(1, 9), n -> false, true, set -> 0)).isEmpty();
   }
 
   /**

@@ -76,8 +76,9 @@ final class ReplicaSetRebalancingTest {
       now = now.plusSeconds(1);
       IntStream.rangeClosed(first, last).forEach(this::heartbeat);
       core.maintenance
-          .repairSets(state, ReplicaSetRebalancingTest::bytes, now)
-          .or(() -> core.maintenance.addSets(state, ReplicaSetRebalancingTest::bytes, now))
+          .round(state, ReplicaSetRebalancingTest::bytes, now)
+          .repairSets()
+          .or(() -> core.maintenance.round(state, ReplicaSetRebalancingTest::bytes, now).addSets())
           .ifPresent(next -> state = next);
       state.sets().stream().filter(x -> !x.keepers().isSettled()).findFirst().ifPresent(this::copy);
     }

@@ -89,8 +89,9 @@ final class SitePlacementTest {
                   .orThrow()
                   .ifPresent(next -> state = next));
       core.maintenance
-          .repairSets(state, set -> 0, now)
-          .or(() -> core.maintenance.addSets(state, set -> 0, now))
+          .round(state, set -> 0, now)
+          .repairSets()
+          .or(() -> core.maintenance.round(state, set -> 0, now).addSets())
           .ifPresent(next -> state = next);
       state =
           state.with(

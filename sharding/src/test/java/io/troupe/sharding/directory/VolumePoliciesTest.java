@@ -90,8 +90,9 @@ final class VolumePoliciesTest {
                   .orThrow()
                   .ifPresent(next -> state = next));
       core.maintenance
-          .repairSets(state, set -> 0, now)
-          .or(() -> core.maintenance.addSets(state, set -> 0, now))
+          .round(state, set -> 0, now)
+          .repairSets()
+          .or(() -> core.maintenance.round(state, set -> 0, now).addSets())
           .ifPresent(next -> state = next);
       state =
           state.with(

@@ -71,7 +71,7 @@ final class WitnessPlacementTest {
         core.services.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
       List<ReplicaSet> before = state.sets();
-      core.maintenance.repairSets(state, set -> 1, now).ifPresent(next -> state = next);
+      core.maintenance.round(state, set -> 1, now).repairSets().ifPresent(next -> state = next);
       state =
           state.with(
               state.sets().stream()

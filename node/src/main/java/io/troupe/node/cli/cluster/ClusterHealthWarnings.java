@@ -48,11 +48,19 @@ public final class ClusterHealthWarnings {
       ClusterPolicies policies,
       List<PartitionStatus> partitions,
       CodedSetsReport coding) {
+    return of(view, new RepairForecast(view, policies, partitions), partitions, coding);
+  }
+
+  static List<String> of(
+      ClusterView view,
+      RepairForecast forecast,
+      List<PartitionStatus> partitions,
+      CodedSetsReport coding) {
     ClusterHealthWarnings c = new ClusterHealthWarnings(view, partitions, coding);
     view.services().forEach(c::node);
     c.lines.addAll(BrokenLinkWarnings.of(view));
     view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).forEach(c::volume);
-    c.sets(new RepairForecast(view, policies, partitions));
+    c.sets(forecast);
     c.lines.addAll(new CodingWarnings(view, coding).lines());
     c.lostQuorums();
     return List.copyOf(c.lines);
@@ -168,14 +176,19 @@ public final class ClusterHealthWarnings {
 
   /** Adds the warnings about replica sets. */
   private void sets(RepairForecast forecast) {
-    replicaSetHealth
-        .offlineMembersOfUnavailableSets()
+    List<List<NodeId>> unavailable = replicaSetHealth.offlineMembersOfUnavailableSets();
+    unavailable.stream()
+        .limit(ShortList.MAX_ITEMS)
         .forEach(
             offline ->
                 lines.add(
                     "file data is unavailable: a replica set has lost its quorum; offline OSDs: "
                         + offline.stream().map(this::name).collect(Collectors.joining(", "))
                         + "; restart them, the data cannot be read without them"));
+    if (unavailable.size() > ShortList.MAX_ITEMS) {
+      lines.add(
+          "further replica sets have lost their quorum; troupe osd list shows all offline OSDs");
+    }
     replicaSetHealth.degradedWarning(forecast).ifPresent(lines::add);
     replicaSetHealth.missingWitnessWarning().ifPresent(lines::add);
     replicaSetHealth.sharedFailureDomainWarning(forecast).ifPresent(lines::add);

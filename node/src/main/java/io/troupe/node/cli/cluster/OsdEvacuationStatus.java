@@ -14,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * The progress of replacing a drained or removed OSD in its replica sets, and what the sets are
@@ -89,7 +88,7 @@ record OsdEvacuationStatus(
         left.stream()
             .filter(s -> !s.keepers().wanted().contains(node))
             .map(this::describeBackfill)
-            .collect(Collectors.joining(", "));
+            .collect(ShortList.joining());
     if (!copied.isEmpty()) {
       return copied;
     }

@@ -7,7 +7,6 @@ import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
-import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.sharding.directory.RepairForecast;
@@ -206,7 +205,7 @@ final class ReplicaSetHealth {
                         .min(Comparator.comparingInt(MemberStatus::percent))
                         .stream()
                         .map(m -> "set %d at %d %%".formatted(s.number(), m.percent())))
-            .collect(Collectors.joining(", "));
+            .collect(ShortList.joining());
     if (!backfilling.isEmpty()) {
       return "backfill is running (%s)%s"
           .formatted(
@@ -265,7 +264,7 @@ final class ReplicaSetHealth {
         }
       }
     }
-    int concurrency = ReplicaSet.healedAtOnce(view.online(Role.OSD).size());
+    int concurrency = Math.max(ReplicaSet.REPAIRS_PER_OSD, degraded.size() - waiting);
     return known == 0
         ? Optional.empty()
         : Optional.of(

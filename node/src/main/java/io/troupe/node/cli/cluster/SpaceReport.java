@@ -2,7 +2,6 @@ package io.troupe.node.cli.cluster;
 
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.UsableSpace;
@@ -23,10 +22,10 @@ final class SpaceReport {
   private final ClusterPolicies policies;
   private final List<RepairForecast.Loss> losses;
 
-  SpaceReport(ClusterView view, ClusterPolicies policies, List<PartitionStatus> partitions) {
+  SpaceReport(ClusterView view, ClusterPolicies policies, RepairForecast forecast) {
     this.view = view;
     this.policies = policies;
-    this.losses = new RepairForecast(view, policies, partitions).lossesOfLargestDisks();
+    this.losses = forecast.lossesOfLargestDisks();
   }
 
   /**

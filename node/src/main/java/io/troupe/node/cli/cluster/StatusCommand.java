@@ -15,6 +15,7 @@ import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.TrailingColumn;
 import io.troupe.node.cli.plugins.PluginWarnings;
+import io.troupe.sharding.directory.RepairForecast;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,9 +48,10 @@ public final class StatusCommand implements Callable<Integer> {
       List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
       CodedSetsReport coding = CodedSetsReport.fetch(troupe, view);
       ClusterPolicies policies = troupe.await(troupe.admin().policies());
+      RepairForecast forecast = new RepairForecast(view, policies, partitions);
       List<String> concerns =
-          new ArrayList<>(ClusterHealthWarnings.of(view, policies, partitions, coding));
-      SpaceReport space = new SpaceReport(view, policies, partitions);
+          new ArrayList<>(ClusterHealthWarnings.of(view, forecast, partitions, coding));
+      SpaceReport space = new SpaceReport(view, policies, forecast);
       concerns.addAll(space.warnings());
       BalanceReport balance = new BalanceReport(view, partitions);
       SiteReport sites = SiteReport.fetch(troupe, view, policies, partitions, coding);

@@ -20,6 +20,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.node.NodeRegistrationFixtures;
 import io.troupe.node.RegisteredNodeFixtures;
 import io.troupe.node.ReplicaSetFixtures;
+import io.troupe.sharding.directory.RepairForecast;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -68,13 +69,16 @@ final class SpaceReportTest {
   }
 
   private static List<String> warnings(RegisteredNode third, RegisteredNode spare) {
-    return new SpaceReport(view(third, spare), ClusterPolicies.NONE, REPORTS).warnings();
+    ClusterView view = view(third, spare);
+    return new SpaceReport(
+            view, ClusterPolicies.NONE, new RepairForecast(view, ClusterPolicies.NONE, REPORTS))
+        .warnings();
   }
 
   @Test
   void warnsBeforeALossThatCouldNotBeRepaired() {
     assertThat(warnings(osd(3, "c", 500, true), osd(4, "d", 500, true))).isEmpty();
-    assertThat(warnings(osd(3, "c", 500, true), osd(4, "d", 400, true)))
+    assertThat(warnings(osd(3, "c", 500, true), osd(4, "d", 380, true)))
         .singleElement()
         .asString()
         .contains("the loss of OSD c:3 could not be repaired", "add a disk to host c");
@@ -92,7 +96,7 @@ final class SpaceReportTest {
   void saysWhyARepairWaits() {
     RegisteredNode lost = osd(3, "c", 500, false).gone(true);
 
-    assertThat(ClusterHealthWarnings.of(view(lost, osd(4, "d", 400, true)), REPORTS))
+    assertThat(ClusterHealthWarnings.of(view(lost, osd(4, "d", 380, true)), REPORTS))
         .anyMatch(line -> line.contains("no eligible OSD has enough free space for set 1"));
     assertThat(ClusterHealthWarnings.of(view(lost, osd(4, "a", 900, true)), REPORTS))
         .anyMatch(line -> line.contains("have a replica already: add a disk to host c"));
