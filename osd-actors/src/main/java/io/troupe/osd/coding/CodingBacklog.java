@@ -19,8 +19,8 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds the segments to code, and the stripes that are dead or worth coding again, by scanning the
- * object index whenever something has changed. Not thread-safe.
+ * Finds the segments to code, and the stripes that are dead or worth coding again, by a {@link
+ * SegmentScan} whenever something has changed. Not thread-safe.
  */
 final class CodingBacklog {
   /** A stripe is coded again when this fraction of its blocks is dead. */

@@ -1,7 +1,7 @@
 package io.troupe.osd.coding;
 
+import io.troupe.osd.store.LiveBlockScan;
 import io.troupe.osd.store.ReferencedBlockIndex;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -12,9 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 
 /**
- * One pass over the object index, in steps. It counts the live blocks of all segments, and collects
- * those of the segments that are to be coded. Blocks move only from a key to a later one, so a pass
- * misses none that stays referenced. Not thread-safe.
+ * Counts the live blocks of all segments, and collects those of the segments that are to be coded,
+ * in steps. {@link LiveBlockScan} decides which objects it has to read. Not thread-safe.
  */
 final class SegmentScan {
   /** 16 MiB of checksums, for 16 GiB of data. More segments take more passes. */
@@ -22,7 +21,7 @@ final class SegmentScan {
 
   private static final int OBJECTS_PER_STEP = 1024;
 
-  private final ReferencedBlockIndex index;
+  private final LiveBlockScan scan;
   private final SegmentChanges changes;
   private final int below;
   private final IntPredicate isWanted;
@@ -30,9 +29,8 @@ final class SegmentScan {
   /** The preferred segments that have not been seen yet. */
   private final Set<Integer> awaited;
 
-  private final Map<Integer, Integer> counts = new HashMap<>();
+  private final Set<Integer> seen = new HashSet<>();
   private final NavigableMap<Integer, LiveBlocks> collected = new TreeMap<>();
-  private byte[] next = new byte[0];
 
   /**
    * Prepares a pass.
@@ -48,36 +46,39 @@ final class SegmentScan {
       List<Integer> preferred,
       IntPredicate isWanted) {
     this.awaited = new HashSet<>(preferred);
-    this.index = index;
+
     this.changes = changes;
     this.below = below;
     this.isWanted = isWanted;
     changes.reset();
+    this.scan = new LiveBlockScan(index);
+    scan.include(preferred);
+    scan.include(
+        scan.counts().keySet().stream()
+            .sorted()
+            .filter(id -> id < below && isWanted.test(id))
+            .limit(MAX_COLLECTED - preferred.size())
+            .toList());
   }
 
   /** Works for a few milliseconds, and returns whether the pass is complete. */
   boolean step() {
-    List<ReferencedBlockIndex.Entry> objects = index.scan(next, OBJECTS_PER_STEP);
-    for (ReferencedBlockIndex.Entry object : objects) {
-      AtomicBoolean isCollected = new AtomicBoolean();
-      object.forEachRun(
-          (from, to) ->
-              isCollected.compareAndSet(
-                  false, count((int) (from >>> Integer.SIZE), (int) (to - from))));
-      if (isCollected.get()) {
-        object.forEachBlock(this::collect);
-      }
-      next = object.successor();
+    return scan.step(OBJECTS_PER_STEP, this::visit);
+  }
+
+  private void visit(ReferencedBlockIndex.Entry object) {
+    AtomicBoolean isCollected = new AtomicBoolean();
+    object.forEachRun(
+        (from, to) -> isCollected.compareAndSet(false, collects(CodingSchedule.segmentOf(from))));
+    if (isCollected.get()) {
+      object.forEachBlock(this::collect);
     }
-    return objects.size() < OBJECTS_PER_STEP;
   }
 
   /** Returns whether the segment's blocks are collected. That is decided when it is first seen. */
-  private boolean count(int segment, int blocks) {
-    if (segment <= 0) {
-      return false; // blocks that are marked as lost
-    }
-    if (counts.merge(segment, blocks, Integer::sum) == blocks
+  private boolean collects(int segment) {
+    if (seen.add(segment)
+        && scan.covers(segment)
         && segment < below
         && (awaited.remove(segment)
             || (collected.size() + awaited.size() < MAX_COLLECTED && isWanted.test(segment)))) {
@@ -100,7 +101,7 @@ final class SegmentScan {
 
   /** Returns the number of live blocks by segment. */
   Map<Integer, Integer> counts() {
-    return counts;
+    return scan.counts();
   }
 
   NavigableMap<Integer, LiveBlocks> collected() {

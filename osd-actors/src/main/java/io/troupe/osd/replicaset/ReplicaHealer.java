@@ -6,6 +6,7 @@ import io.troupe.osd.store.ReferencedBlockIndex;
 import io.troupe.osd.store.ReplicaBlockRepairer;
 import io.troupe.osd.store.ReplicaHealingCheckpoint;
 import io.troupe.osd.store.ReplicaRepairContext;
+import io.troupe.osd.store.SegmentIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * ReplicaHealingCheckpoint}. Each referenced block in that range must have been received and
  * synced; otherwise it is verified, and fetched if necessary. The watermark then advances. A pass
  * looks only at the {@link RecentlyChangedObjects}, unless the process has just started or is far
- * behind.
+ * behind. It then takes the objects from the {@link SegmentIndex}. Only a backfill, or a set
+ * without that index, reads all objects.
  *
  * <p>It has no thread or clock. One thread calls {@link #step}, and any may read the progress.
  */
@@ -51,6 +53,9 @@ final class ReplicaHealer {
   /** A burst ends with syncs, so it covers more objects than a step of other work. */
   private static final int STEPS_PER_BURST = 4;
 
+  /** Bounds the keys that a pass takes from the segment index. */
+  private static final int BURSTS_PER_PAGE = 16;
+
   /** How much a step retries while no peer returns. */
   private static final long PROBE_BYTES = 1 << 20;
 
@@ -63,7 +68,12 @@ final class ReplicaHealer {
     final Optional<List<byte[]>> keys;
     int done;
     byte[] next = new byte[0];
-    boolean isResumed;
+
+    /** Whether the keys are back references. */
+    boolean isIndexed;
+
+    /** Whether it visits all objects with blocks above its range too. */
+    boolean findsRecent;
 
     Pass(long below, Optional<List<byte[]>> keys) {
       this.below = below;
@@ -264,7 +274,7 @@ final class ReplicaHealer {
       scannedBytes = note.getLong();
       scan.next = new byte[note.remaining()];
       note.get(scan.next);
-      scan.isResumed = true;
+
       pass = scan;
     }
   }
@@ -277,24 +287,51 @@ final class ReplicaHealer {
     }
     long below = Math.max(settled, examinedTo);
     Optional<List<byte[]>> keys = hasScanned ? recent.from(examinedTo) : Optional.empty();
-    pass = new Pass(below, keys.map(all -> all.stream().sorted(Arrays::compareUnsigned).toList()));
-    recent.forgetBelow(below);
-    if (keys.isEmpty()) {
+    Pass next;
+    if (keys.isPresent()) {
+      next =
+          new Pass(below, keys.map(all -> all.stream().sorted(Arrays::compareUnsigned).toList()));
+    } else if (examinedTo > 0 && index.segments().isComplete()) {
+      next = indexedPass(below);
+    } else {
+      next = new Pass(below, keys);
+      next.findsRecent = true;
       scannedBytes = 0;
     }
+    pass = next;
+    recent.forgetBelow(next.below);
+  }
+
+  /** Covers the next segments above the watermark, and may end before the given location. */
+  private Pass indexedPass(long below) {
+    SegmentIndex.Page page =
+        index
+            .segments()
+            .objectsFrom(
+                LongRangeSet.segment(examinedTo),
+                BURSTS_PER_PAGE * objectsPerBurst,
+                LongRangeSet.segment(below));
+    boolean isLast = page.nextSegment().isEmpty();
+    Pass next =
+        new Pass(
+            isLast ? below : ReplicatedSegmentFile.location(page.nextSegment().getAsInt(), 0),
+            Optional.of(page.keys()));
+    next.isIndexed = true;
+    next.findsRecent = isLast;
+    return next;
   }
 
   private Burst advance(Pass current, long maxBytes) throws IOException {
     List<List<ReferencedBlockIndex.Entry>> objects =
         current.keys.isPresent()
-            ? load(current.keys.get().stream().skip(current.done))
+            ? load(current.keys.get().stream().skip(current.done), current.isIndexed)
             : index.scan(current.next, objectsPerBurst).stream().map(List::of).toList();
     Examined examined = examine(objects, examinedTo, current.below, maxBytes);
     for (ReplicaBlockRepairer.Outcome outcome : examined.outcomes()) {
       remember(outcome);
 
       current.next = outcome.object().successor();
-      if (current.keys.isEmpty()) {
+      if (current.keys.isEmpty() || current.isIndexed) {
         recent.add(outcome.object());
         outcome
             .object()
@@ -304,14 +341,16 @@ final class ReplicaHealer {
     current.done += examined.objects();
     if (objects.size() < objectsPerBurst && examined.objects() == objects.size()) {
       examinedTo = current.below;
-      hasScanned |= !current.isResumed;
+      hasScanned |= current.findsRecent;
       pass = null;
     }
     return new Burst(examined.bytes(), true);
   }
 
-  private List<List<ReferencedBlockIndex.Entry>> load(Stream<byte[]> keys) {
-    return keys.limit(objectsPerBurst).map(index::withVersions).toList();
+  private List<List<ReferencedBlockIndex.Entry>> load(Stream<byte[]> keys, boolean isIndexed) {
+    return keys.limit(objectsPerBurst)
+        .map(isIndexed ? index::withAllVersions : index::withVersions)
+        .toList();
   }
 
   /** The outcomes of as many objects as fit into a burst. */
@@ -372,7 +411,7 @@ final class ReplicaHealer {
     int before = unresolved.size();
     Examined examined =
         examine(
-            load(unresolved.keySet().stream().map(ByteBuffer::array)),
+            load(unresolved.keySet().stream().map(ByteBuffer::array), false),
             completeTo,
             pass == null ? examinedTo : pass.below,
             isResolving ? maxBytes : Math.min(maxBytes, PROBE_BYTES));

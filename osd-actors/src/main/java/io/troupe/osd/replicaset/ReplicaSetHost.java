@@ -496,6 +496,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
                   new StreamShardClient(set, peers, dirViewCache, entities, placement, slowOsds),
                   shared));
       serving.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));
+      serving
+          .store()
+          .indexSegmentsWhen(() -> ClusterFeature.SAFE_WRITE_BACK.isEnabled(dirViewCache.view()));
       serving.extendVersionsWhen(
           () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
       served.put(set, serving);

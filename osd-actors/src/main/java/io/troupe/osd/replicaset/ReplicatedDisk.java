@@ -3,6 +3,7 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ReplicaScrubResult;
+import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.osd.store.NotReplicaSetMasterException;
 import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ReplicaRepairContext;
@@ -276,7 +277,14 @@ public final class ReplicatedDisk implements SegmentDisk {
 
   @Override
   public SegmentFileHandle open(int id) throws IOException {
-    return replicated(id, local.openOrCreate(id)); // the reclaimer may just have deleted a dead one
+    try {
+      // The reclaimer may just have deleted a dead one.
+      return replicated(id, local.openOrCreate(id));
+    } catch (NoSpaceException e) {
+      throw e;
+    } catch (IOException e) {
+      throw failed(e);
+    }
   }
 
   /** Opens the segment, and creates it locally if only other members have it. */

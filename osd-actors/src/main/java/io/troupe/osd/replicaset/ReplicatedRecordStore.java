@@ -15,6 +15,7 @@ import io.troupe.lsm.group.ReplicationGroupSettings;
 import io.troupe.osd.store.NotReplicaSetMasterException;
 import io.troupe.osd.store.ObjectIndexRecordStore;
 import io.troupe.osd.store.ReferencedBlockIndex;
+import io.troupe.osd.store.SegmentIndex;
 import io.troupe.osd.store.VersionIndex;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -49,7 +50,8 @@ final class ReplicatedRecordStore
           "osd.store",
           ReplicatedStoreSidecarFiles.INDEX,
           VersionIndex.SNAPSHOTS,
-          ReferencedBlockIndex.STRIPES);
+          ReferencedBlockIndex.STRIPES,
+          SegmentIndex.NAME);
 
   private final int set;
   private final Store store;

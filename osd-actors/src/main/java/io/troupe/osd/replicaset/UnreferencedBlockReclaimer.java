@@ -4,19 +4,11 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.osd.store.ReferencedBlockIndex;
 import io.troupe.osd.store.ReplicaHealingCheckpoint;
 import io.troupe.osd.store.ReplicaRepairContext;
+import io.troupe.osd.store.SegmentCleaner;
 import io.troupe.osd.store.SegmentDisk;
-import io.troupe.osd.store.SegmentFileHandle;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.BitSet;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,45 +27,13 @@ final class UnreferencedBlockReclaimer {
 
   private static final int MIN_PAUSE = 10;
 
-  /** Bitmaps in memory: 16 MiB with the default segment size. More segments take more rounds. */
-  private static final int SEGMENTS_PER_ROUND = 2048;
-
-  private static final int HOLES_PER_STEP = 256;
-
-  private static final class Round {
-    final ReplicaHealingCheckpoint checkpoint;
-    final Set<Integer> segments;
-    final TreeMap<Integer, BitSet> referenced = new TreeMap<>();
-    final Map<Integer, Long> counts = new HashMap<>();
-    Optional<byte[]> next = Optional.of(new byte[0]);
-    int nextBlock;
-
-    Round(ReplicaHealingCheckpoint checkpoint, Set<Integer> segments) {
-      this.checkpoint = checkpoint;
-      this.segments = segments;
-    }
-
-    void add(long from, long below) {
-      counts.merge(LongRangeSet.segment(from), below - from, Long::sum);
-      BitSet blocks = referenced.get(LongRangeSet.segment(from));
-      if (blocks != null) {
-        blocks.set((int) from, (int) below);
-      }
-    }
-
-    long count(int segment) {
-      return counts.getOrDefault(segment, 0L);
-    }
-  }
+  private record Round(ReplicaHealingCheckpoint checkpoint, SegmentCleaner.Round work) {}
 
   private final NodeId self;
-  private final SegmentDisk disk;
+  private final SegmentCleaner cleaner;
   private final ReferencedBlockIndex index;
-  private final int objectsPerStep;
-  private final LongConsumer counted;
 
-  /** The referenced blocks of settled segments when they were last cleaned. */
-  private final Map<Integer, Long> clean = new HashMap<>();
+  private final LongConsumer counted;
 
   private @Nullable Round round;
   private Optional<ReplicaHealingCheckpoint> last = Optional.empty();
@@ -89,9 +49,8 @@ final class UnreferencedBlockReclaimer {
   UnreferencedBlockReclaimer(
       NodeId self, SegmentDisk disk, ReplicaRepairContext stored, LongConsumer counted) {
     this.self = self;
-    this.disk = disk;
     this.index = stored.index();
-    this.objectsPerStep = stored.objectsPerStep();
+    this.cleaner = new SegmentCleaner(disk, index, stored.objectsPerStep());
     this.counted = counted;
   }
 
@@ -101,17 +60,16 @@ final class UnreferencedBlockReclaimer {
     if (current == null) {
       Optional<ReplicaHealingCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
       if (due.isPresent()) {
-        begin(due.get());
+        round = new Round(due.get(), cleaner.begin(due.get().settled()));
         startedAt = now;
       }
       return due.isPresent();
     }
-    if (current.next.isPresent()) {
-      scan(current, current.next.get());
-    } else if (!current.referenced.isEmpty()) {
-      free(current);
-    } else {
-      last = Optional.of(current.checkpoint);
+    if (!current.work().isScanned()) {
+      scan(current.work());
+    } else if (current.work().free()) {
+      last = Optional.of(current.checkpoint());
+      hasLeftovers = current.work().hasLeftovers();
       endedAt = now;
       round = null;
     }
@@ -131,70 +89,11 @@ final class UnreferencedBlockReclaimer {
         && now - endedAt >= Math.max(INTERVAL.toNanos(), PERIODIC_PAUSE * elapsed);
   }
 
-  private void begin(ReplicaHealingCheckpoint checkpoint) throws IOException {
-    int first = Math.max(1, index.firstReclaimableSegment());
-    Set<Integer> segments = new TreeSet<>(disk.list());
-    segments.removeIf(id -> id < first || id > LongRangeSet.segment(checkpoint.settled()));
-    clean.keySet().retainAll(segments);
-    Round next = new Round(checkpoint, segments);
-    segments.stream()
-        .sorted(Comparator.comparing(clean::containsKey))
-        .limit(SEGMENTS_PER_ROUND)
-        .forEach(id -> next.referenced.put(id, new BitSet()));
-    round = next;
-  }
-
-  private void scan(Round current, byte[] from) {
-    List<ReferencedBlockIndex.Entry> objects = index.scan(from, objectsPerStep);
-    objects.forEach(object -> object.forEachRun(current::add));
-    if (objects.size() == objectsPerStep) {
-      current.next = Optional.of(objects.getLast().successor());
-      return;
-    }
-    current.next = Optional.empty();
-    // A settled segment only loses references, so an equal count means that nothing has changed.
-    clean.entrySet().removeIf(e -> e.getValue() != current.count(e.getKey()));
-    current.referenced.keySet().removeAll(clean.keySet());
-    hasLeftovers = clean.size() + current.referenced.size() < current.segments.size();
-    counted.accept(
-        current.counts.values().stream().mapToLong(n -> n).sum() * ReplicatedSegmentFile.BLOCK);
-  }
-
-  /** A segment that fails is left to the next round. */
-  private void free(Round current) throws IOException {
-    int id = current.referenced.firstKey();
-    BitSet referenced = current.referenced.pollFirstEntry().getValue();
-    int at = referenced.nextClearBit(current.nextBlock);
-    current.nextBlock = 0;
-    if (!disk.has(id)) {
-      return;
-    }
-    long settledBlocks = current.checkpoint.settled() - ReplicatedSegmentFile.location(id, 0);
-    // A dead segment is punched too, because an open file would keep its space.
-    try (SegmentFileHandle file = disk.open(id)) {
-      int end =
-          (int)
-              Math.min(settledBlocks, Math.ceilDiv(file.sizeBytes(), ReplicatedSegmentFile.BLOCK));
-      for (int holes = 0; at < end; holes++) {
-        if (holes == HOLES_PER_STEP) {
-          current.referenced.put(id, referenced);
-          current.nextBlock = at;
-          return;
-        }
-        int next = referenced.nextSetBit(at);
-        int stop = next < 0 ? end : Math.min(next, end);
-        file.punch(
-            (long) at * ReplicatedSegmentFile.BLOCK,
-            (long) (stop - at) * ReplicatedSegmentFile.BLOCK);
-        at = referenced.nextClearBit(stop);
-      }
-    }
-    if (id < LongRangeSet.segment(current.checkpoint.settled())) {
-      if (referenced.isEmpty()) {
-        disk.delete(id);
-      } else {
-        clean.put(id, current.count(id));
-      }
+  private void scan(SegmentCleaner.Round work) {
+    work.scan();
+    if (work.isScanned()) {
+      counted.accept(
+          work.counts().values().stream().mapToLong(n -> n).sum() * ReplicatedSegmentFile.BLOCK);
     }
   }
 }

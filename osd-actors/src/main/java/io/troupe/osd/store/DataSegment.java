@@ -55,6 +55,11 @@ final class DataSegment implements AutoCloseable {
     counted = true;
   }
 
+  /** Sets a count that may miss concurrent frees, and therefore never makes the segment dead. */
+  void estimated(int blocks) {
+    live.set(blocks);
+  }
+
   boolean isDead() {
     return isDeadWithout(0);
   }

@@ -62,7 +62,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
     }
   }
 
-  private static String file(int id) {
+  static String file(int id) {
     return (PREFIX + "%08d").formatted(id);
   }
 

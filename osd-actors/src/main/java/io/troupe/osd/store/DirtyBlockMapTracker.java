@@ -139,6 +139,11 @@ final class DirtyBlockMapTracker {
     return committing;
   }
 
+  /** Visits the blocks that the committing maps have replaced. */
+  void forEachFreed(BlockExtentList.Visitor visitor) {
+    freed.forEach(visitor);
+  }
+
   /** Completes the commit, and returns the blocks that the index no longer references. */
   BlockExtentList committed() {
     if (!committing.isEmpty()) {

@@ -13,8 +13,10 @@ import io.troupe.osd.store.FileRemovalBuilder.PurgeProgress;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -396,7 +398,7 @@ public final class FileDataHandle {
   }
 
   private void pin() {
-    if (!isPinned && store.isReplicated()) {
+    if (!isPinned) {
       isPinned = true;
       store.allocations().pin(this);
     }
@@ -477,9 +479,23 @@ public final class FileDataHandle {
       Durability durability) {
     var request =
         new ObjectStoreGroupCommitter.CommitRequest(
-            segments, change, reclaims, durability, new CompletableFuture<>());
+            segments, shrunkSegments(), change, reclaims, durability, new CompletableFuture<>());
     persist.accept(new ReplicaCommit(store.groupCommitter(), request));
     return request.done();
+  }
+
+  /** Returns the segments in which the commit in flight frees or preserves blocks. */
+  private Set<Integer> shrunkSegments() {
+    Set<Integer> segments = new HashSet<>();
+    BlockExtentList.Visitor add = (location, blocks) -> segments.add(BlockMap.segmentOf(location));
+    maps.forEachFreed(add);
+    switch (Objects.requireNonNull(inFlight)) {
+      case Commit.Versions(BlockExtentList freed) -> freed.forEach(add);
+      case Commit.Truncate(PurgeProgress step, _) -> step.freed().forEach(add);
+      case Commit.Purge(PurgeProgress step) -> step.freed().forEach(add);
+      case Commit.Sync _, Commit.NoOp _, Commit.PreserveAhead _, Commit.UpdateMigrationState _ -> {}
+    }
+    return segments;
   }
 
   /** Adds all writes since the last commit, and returns the segments to force. */

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the live blocks of older segments after a start, in steps, while the store serves. It
- * reads the index as of the start. Blocks freed since are subtracted when they are freed, in either
- * order.
+ * Counts the live blocks of older segments after a start without a complete {@link SegmentIndex},
+ * in steps, while the store serves. It reads the index as of the start. Blocks freed since are
+ * subtracted when they are freed, in either order.
  */
 final class LiveBlockCounter implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(LiveBlockCounter.class);

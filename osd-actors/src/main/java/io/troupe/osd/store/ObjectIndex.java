@@ -386,13 +386,16 @@ final class ObjectIndex {
   /**
    * Commits changes atomically.
    *
+   * @param batch holds further records of the same commit
    * @param reclaims the changes free more space than they use, so a full disk must accept them
    * @param durability the guarantee on completion
    * @return see {@link ObjectIndexRecordStore#commit}
    */
   CompletionStage<Long> commit(
-      List<PerFileObjectIndexUpdate> changes, boolean reclaims, Durability durability) {
-    WriteBatch batch = new WriteBatch();
+      WriteBatch batch,
+      List<PerFileObjectIndexUpdate> changes,
+      boolean reclaims,
+      Durability durability) {
     for (PerFileObjectIndexUpdate c : changes) {
       c.puts().forEach((o, v) -> batch.put(objects, ObjectIndexKeys.object(c.file(), o), v));
       c.inlinePuts().forEach((o, v) -> batch.put(inline, ObjectIndexKeys.object(c.file(), o), v));

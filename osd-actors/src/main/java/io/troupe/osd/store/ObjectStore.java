@@ -15,6 +15,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -69,6 +70,7 @@ public final class ObjectStore implements AutoCloseable {
   private final AnnouncedTruncates announcedTruncates;
   private final WriteSequenceNumberGenerator writeSequencer;
   private final Optional<LiveBlockCounter> liveBlockCounter;
+  private final SegmentIndexUpdater segmentIndexUpdater;
   private final FileTombstoneSweeper tombstoneSweeper;
   private final LongAdder activityCount = new LongAdder();
   private final BlockAllocationTracker blockAllocationTracker;
@@ -119,7 +121,9 @@ public final class ObjectStore implements AutoCloseable {
     this.clock = clock;
     this.background = background;
     this.faults = new DiskFaultReporter(disk.name(), this::now);
-    this.objectStoreIdentity = ObjectStoreIdentityVerifier.establish(indexRecordStore, disk, found);
+    List<Integer> existing = disk.list();
+    this.objectStoreIdentity =
+        ObjectStoreIdentityVerifier.establish(indexRecordStore, disk, existing, found);
     this.announcedTruncates = new AnnouncedTruncates(clock, objectStoreIdentity.isFirstStart());
     this.indexLossHistory = objectStoreIdentity.losses();
     this.index = new ObjectIndex(indexRecordStore, indexLossHistory, faults);
@@ -127,12 +131,26 @@ public final class ObjectStore implements AutoCloseable {
     ReferencedBlockIndex blocks = new ReferencedBlockIndex(indexRecordStore);
     Optional<ReplicaHealingCheckpoint> inherited =
         objectStoreIdentity.needsFileScan() ? Optional.empty() : blocks.checkpoint();
+    boolean hasOwnCounts =
+        !disk.isReplicated()
+            && !objectStoreIdentity.needsFileScan()
+            && blocks.segments().isComplete();
+    SegmentIndexWriter segmentIndex =
+        new SegmentIndexWriter(blocks.segments(), objectStoreIdentity.nextSegment());
     this.space =
         new OsdDiskReserveGuard(disk, sizes.maxReserveBytes(), OsdDiskReserveGuard.Purpose.CLIENT);
     this.segmentAllocator =
-        new SegmentBlockAllocator(disk, objectStoreIdentity, sizes, space, background);
+        new SegmentBlockAllocator(
+            disk,
+            existing,
+            () -> allocations().settled(),
+            objectStoreIdentity,
+            sizes,
+            space,
+            background);
     this.groupCommitter =
-        new ObjectStoreGroupCommitter(segmentAllocator, index, faults, syncing, deleting);
+        new ObjectStoreGroupCommitter(
+            segmentAllocator, index, segmentIndex, faults, syncing, deleting);
     this.blockMaps = new BlockMapCache(sizes.blockMapCacheBytes());
     this.inlineBudget = new InlineDataPolicy.Budget(sizes.inlineBlocks());
     OptionalLong stopped;
@@ -158,7 +176,7 @@ public final class ObjectStore implements AutoCloseable {
     }
     // The members of a set delete the dead segments of earlier masters themselves.
     this.liveBlockCounter =
-        inherited.isPresent()
+        inherited.isPresent() || hasOwnCounts
             ? Optional.empty()
             : Optional.of(
                 new LiveBlockCounter(
@@ -185,6 +203,11 @@ public final class ObjectStore implements AutoCloseable {
                     faults));
     liveBlockCounter.ifPresent(background::execute);
     this.files = new DrainRemainingFileCounter(index, background);
+    this.segmentIndexUpdater =
+        new SegmentIndexUpdater(this, indexRecordStore, segmentIndex, clock, background);
+    if (hasOwnCounts) {
+      segmentIndexUpdater.poll();
+    }
   }
 
   /**
@@ -240,6 +263,7 @@ public final class ObjectStore implements AutoCloseable {
   public static ObjectStore open(
       Path directory, Store index, ObjectIndexRecordStore indexRecordStore, OsdId osd, Sizes sizes)
       throws IOException {
+    SegmentIndex.resetDamaged(index);
     List<Loss> discarded = index.losses("osd.");
     ObjectStore store =
         open(
@@ -464,6 +488,7 @@ public final class ObjectStore implements AutoCloseable {
       background.execute(this::trimInodeMarks);
       background.execute(inlineDetector::refresh);
       background.execute(segmentAllocator::reclaimPending);
+      segmentIndexUpdater.poll();
     } catch (RejectedExecutionException e) {
       return List.of(); // the store is closing
     }
@@ -575,7 +600,25 @@ public final class ObjectStore implements AutoCloseable {
 
   /** Whether the live blocks of all segments have been counted. */
   public boolean isCounted() {
-    return liveBlockCounter.map(LiveBlockCounter::isDone).orElse(true);
+    return liveBlockCounter
+        .map(LiveBlockCounter::isDone)
+        .orElse(isReplicated() || segmentIndexUpdater.hasCounted());
+  }
+
+  /** Takes the live blocks by segment, unless this start has counted them exactly. */
+  void onRecounted(Map<Integer, Integer> live) throws IOException {
+    if (liveBlockCounter.isEmpty()) {
+      segmentAllocator.estimated(live, indexLossHistory.firstReclaimableSegment());
+    }
+  }
+
+  /**
+   * Lets the store build its {@link SegmentIndex}. A store that has one maintains it in any case.
+   *
+   * @param isFormatKnown whether all nodes that may open this store maintain that index
+   */
+  public void indexSegmentsWhen(BooleanSupplier isFormatKnown) {
+    segmentIndexUpdater.enableWhen(isFormatKnown);
   }
 
   /** Returns the number of files with data, or empty until {@link #countFiles} has finished. */
@@ -667,6 +710,7 @@ public final class ObjectStore implements AutoCloseable {
   private boolean close(Duration forOwners, Duration limit, Runnable onTimeout) throws IOException {
     Deadline deadline = Deadline.after(limit);
     boolean ended = false;
+    segmentIndexUpdater.stop();
     try {
       ended = openFileTracker.await(forOwners);
       ended &= groupCommitter.close(deadline.remainingNanos(), TimeUnit.NANOSECONDS);

@@ -4,6 +4,7 @@ import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Durability;
+import io.troupe.lsm.WriteBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,11 +38,13 @@ final class ObjectStoreGroupCommitter {
    * Changes of one file.
    *
    * @param segments the segments with blocks that the changes add to the index
+   * @param shrunkSegments the segments with blocks that the changes may remove from it
    * @param durability applies to the index. Segments are always forced, or indexed blocks that were
    *     lost would look damaged
    */
   record CommitRequest(
       Set<Integer> segments,
+      Set<Integer> shrunkSegments,
       PerFileObjectIndexUpdate change,
       boolean reclaims,
       Durability durability,
@@ -52,6 +55,7 @@ final class ObjectStoreGroupCommitter {
 
   private final SegmentBlockAllocator segmentAllocator;
   private final ObjectIndex index;
+  private final SegmentIndexWriter segmentIndex;
   private final DiskFaultReporter faults;
   private final Executor thread;
   private final Executor deletionThread;
@@ -84,11 +88,13 @@ final class ObjectStoreGroupCommitter {
   ObjectStoreGroupCommitter(
       SegmentBlockAllocator segmentAllocator,
       ObjectIndex index,
+      SegmentIndexWriter segmentIndex,
       DiskFaultReporter faults,
       Executor thread,
       Executor deletionThread) {
     this.segmentAllocator = segmentAllocator;
     this.index = index;
+    this.segmentIndex = segmentIndex;
     this.faults = faults;
     this.thread = thread;
     this.deletionThread = deletionThread;
@@ -302,13 +308,14 @@ final class ObjectStoreGroupCommitter {
     List<CommitRequest> group = new ArrayList<>();
     long bytes = 0;
     for (CommitRequest r : requests) {
-      if (!group.isEmpty() && bytes + r.change().bytes() > index.maxBatchBytes()) {
+      long size = r.change().bytes() + segmentIndex.bytesOf(r);
+      if (!group.isEmpty() && bytes + size > index.maxBatchBytes()) {
         commitTogether(group, reclaims);
         group = new ArrayList<>();
         bytes = 0;
       }
       group.add(r);
-      bytes += r.change().bytes();
+      bytes += size;
     }
     if (!group.isEmpty()) {
       commitTogether(group, reclaims);
@@ -320,15 +327,17 @@ final class ObjectStoreGroupCommitter {
         group.stream()
             .map(CommitRequest::durability)
             .reduce(Durability.INTERVAL, Durability::strictest);
-    commit(group.stream().map(CommitRequest::change).toList(), reclaims, strictest)
+    commit(group, reclaims, strictest)
         .whenComplete((sequence, failure) -> group.forEach(r -> finish(r, failure)));
   }
 
   private CompletionStage<Long> commit(
-      List<PerFileObjectIndexUpdate> changes, boolean reclaims, Durability durability) {
+      List<CommitRequest> group, boolean reclaims, Durability durability) {
     AtomicLong last = durability == Durability.SYNC ? lastSynced : lastLogged;
+    WriteBatch batch = new WriteBatch();
+    segmentIndex.addTo(batch, group);
     return index
-        .commit(changes, reclaims, durability)
+        .commit(batch, group.stream().map(CommitRequest::change).toList(), reclaims, durability)
         .thenApply(sequence -> last.accumulateAndGet(sequence, Math::max));
   }
 

@@ -96,11 +96,14 @@ final class ObjectStoreIdentityVerifier {
    * @throws IOException if the index and the segments cannot be used together
    */
   static ObjectStoreIdentityVerifier establish(
-      ObjectIndexRecordStore indexRecordStore, SegmentDisk disk, List<LostKeyRange> found)
+      ObjectIndexRecordStore indexRecordStore,
+      SegmentDisk disk,
+      List<Integer> segments,
+      List<LostKeyRange> found)
       throws IOException {
     ObjectStoreIdentityVerifier l = new ObjectStoreIdentityVerifier(indexRecordStore, disk);
     try {
-      l.establish(found);
+      l.establish(segments, found);
     } catch (StoreException e) {
       throw new IOException("the object index cannot be used: " + e.getMessage(), e);
     }
@@ -121,8 +124,7 @@ final class ObjectStoreIdentityVerifier {
    */
   record LostKeyRange(byte[] from, byte[] through, ObjectIndexLossRecord.Kind kind, String cause) {}
 
-  private void establish(List<LostKeyRange> found) throws IOException {
-    List<Integer> segments = disk.list();
+  private void establish(List<Integer> segments, List<LostKeyRange> found) throws IOException {
     int segmentLimit = segments.stream().mapToInt(id -> id).max().orElse(0) + 1;
     Optional<ObjectStoreSuperblock> superblock = ObjectStoreSuperblock.read(disk);
     Optional<byte[]> record = indexRecordStore.get(storeIndex, STORE);

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 
 /**
  * Derives from an object index which blocks a copy should hold. It needs no open store, so
@@ -85,6 +86,7 @@ public final class ReferencedBlockIndex {
   private final Index store;
   private final Index stripes;
   private final VersionIndex versions;
+  private final SegmentIndex segments;
 
   public ReferencedBlockIndex(ObjectIndexRecordStore indexRecordStore) {
     this.indexRecordStore = indexRecordStore;
@@ -92,6 +94,11 @@ public final class ReferencedBlockIndex {
     this.store = indexRecordStore.index("osd.store");
     this.stripes = indexRecordStore.index(STRIPES);
     this.versions = new VersionIndex(indexRecordStore);
+    this.segments = new SegmentIndex(indexRecordStore);
+  }
+
+  public SegmentIndex segments() {
+    return segments;
   }
 
   /** Reads objects in key order. Fewer than the limit are returned only at the end of the index. */
@@ -118,10 +125,22 @@ public final class ReferencedBlockIndex {
    * preserved versions to which blocks may have moved from it since the key was noted.
    */
   public List<Entry> withVersions(byte[] key) {
+    return withVersionsIf(
+        key,
+        file ->
+            !ObjectIndexKeys.isVersion(key) && versions.volumeRecord(file.volume()).isPresent());
+  }
+
+  /** Returns all records that a back reference of the {@link SegmentIndex} stands for. */
+  public List<Entry> withAllVersions(byte[] key) {
+    return withVersionsIf(key, file -> true);
+  }
+
+  private List<Entry> withVersionsIf(byte[] key, Predicate<FileId> mayHaveVersions) {
     List<Entry> found = new ArrayList<>();
     found.add(get(key).orElseGet(() -> Entry.deleted(key)));
     FileId file = ObjectIndexKeys.fileIn(key);
-    if (!ObjectIndexKeys.isVersion(key) && versions.volumeRecord(file.volume()).isPresent()) {
+    if (mayHaveVersions.test(file)) {
       try (Cursor cursor =
           indexRecordStore.cursor(
               objects,

@@ -16,7 +16,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,8 +54,7 @@ final class SegmentBlockAllocator implements AutoCloseable {
   /**
    * While the disk has ample space, scattered blocks wait for a pause or for this part of a
    * segment: 64 MiB of 256. Each costs a hole of its own on every replica, unless its neighbours or
-   * its whole segment become free meanwhile. What waits at a restart is freed with its segment at
-   * the latest.
+   * its whole segment become free meanwhile. What waits at a restart is freed after it.
    */
   private static final int SCATTERED_BATCH_DIVISOR = 4;
 
@@ -67,7 +68,11 @@ final class SegmentBlockAllocator implements AutoCloseable {
 
   private static final long AMPLE_BYTES = 4L << 30;
 
+  /** Covers 128 GiB. Opening a file again costs much less than a read from the disk. */
+  static final int MAX_OPEN_FILES = 512;
+
   private final SegmentDisk disk;
+  private final OpenSegmentCache files;
   private final ObjectStoreIdentityVerifier objectStoreIdentity;
   private final int blocksPerSegment;
 
@@ -94,6 +99,7 @@ final class SegmentBlockAllocator implements AutoCloseable {
   private volatile boolean hasAmpleSpace;
 
   private volatile long missingBlocks;
+  private final AtomicBoolean hasEmptiedOldSegment = new AtomicBoolean();
 
   /** Segments of earlier starts have lower numbers than this. */
   private final int firstNew;
@@ -123,12 +129,15 @@ final class SegmentBlockAllocator implements AutoCloseable {
   }
 
   /**
-   * Opens the existing segments and creates a new one.
+   * Creates a new segment. The existing ones are opened when they are used.
    *
+   * @param settled see {@link BlockAllocationTracker#settled}; not called during construction
    * @param background a serial executor for background work
    */
   SegmentBlockAllocator(
       SegmentDisk disk,
+      List<Integer> existing,
+      LongSupplier settled,
       ObjectStoreIdentityVerifier objectStoreIdentity,
       ObjectStore.Sizes sizes,
       OsdDiskReserveGuard space,
@@ -143,28 +152,23 @@ final class SegmentBlockAllocator implements AutoCloseable {
                 (long) sizes.preallocatedBlocks() * BlockMap.BLOCK_BYTES, BlockMap.BLOCK_BYTES);
     this.space = space;
     this.background = background;
-    try {
-      for (int id : disk.list()) {
-        DataSegment old = new DataSegment(id, disk.open(id), false);
-        old.seal();
-        segments.put(id, old);
-      }
-      this.firstNew = objectStoreIdentity.nextSegment();
-      this.nextId = firstNew;
-      this.current = createSegment();
-    } catch (IOException | RuntimeException e) {
-      for (DataSegment s : segments.values()) {
-        s.close();
-      }
-      throw e;
+    this.files =
+        new OpenSegmentCache(disk, MAX_OPEN_FILES, () -> BlockMap.segmentOf(settled.getAsLong()));
+    for (int id : existing) {
+      DataSegment old = new DataSegment(id, files.handleOf(id), false);
+      old.seal();
+      segments.put(id, old);
     }
+    this.firstNew = objectStoreIdentity.nextSegment();
+    this.nextId = firstNew;
+    this.current = createSegment();
   }
 
   /** Never reuses a number, because the file may exist even if its creation fails. */
   private DataSegment createSegment() throws IOException {
     int id = nextId++;
     objectStoreIdentity.beforeNewSegment(id);
-    DataSegment s = new DataSegment(id, disk.create(id), true);
+    DataSegment s = new DataSegment(id, files.adopt(id, disk.create(id)), true);
     segments.put(id, s);
     nextBlock = 0;
     end = BlockMap.location(id, 0);
@@ -277,7 +281,7 @@ final class SegmentBlockAllocator implements AutoCloseable {
       if (file.isEmpty()) {
         throw ObjectStoreException.damage("there is no segment file with number " + id);
       }
-      DataSegment s = new DataSegment(id, file.get(), false);
+      DataSegment s = new DataSegment(id, files.adopt(id, file.get()), false);
       s.seal();
       segments.put(id, s);
       return s;
@@ -414,8 +418,16 @@ final class SegmentBlockAllocator implements AutoCloseable {
         discard(s);
       } else {
         punch(s, ranges);
+        if (segment < firstNew && s.liveBlocks() <= 0 && !disk.isReplicated()) {
+          hasEmptiedOldSegment.set(true);
+        }
       }
     }
+  }
+
+  /** Whether an uncounted segment seems to have lost its last block since the previous call. */
+  boolean takeHasEmptiedOldSegment() {
+    return hasEmptiedOldSegment.getAndSet(false);
   }
 
   /** A failure costs space and nothing else. */
@@ -456,22 +468,7 @@ final class SegmentBlockAllocator implements AutoCloseable {
    * @param firstReclaimable segments with lower numbers may hold data that the index has lost
    */
   void counted(Map<Integer, Integer> live, Map<Integer, BitSet> newest, int firstReclaimable) {
-    long blocks = 0;
-    for (Map.Entry<Integer, Integer> e : live.entrySet()) {
-      if (!segments.containsKey(e.getKey())) {
-
-        blocks += e.getValue();
-      }
-    }
-    missingBlocks = blocks;
-
-    if (blocks > 0 && !disk.isReplicated()) {
-      LOG.error(
-          "objects={} event=segments-missing blocks={} cause=\"deleted files, or the wrong"
-              + " directory; reads return EIO until the segments are restored\"",
-          disk.name(),
-          blocks);
-    }
+    findMissing(live);
     for (DataSegment s : List.copyOf(segments.values())) {
       if (s.id() >= firstReclaimable && s.id() < firstNew) {
         s.counted(live.getOrDefault(s.id(), 0));
@@ -482,6 +479,38 @@ final class SegmentBlockAllocator implements AutoCloseable {
         }
       }
     }
+  }
+
+  /**
+   * Applies the counts of a {@link SegmentCleaner}, which deletes the dead older segments itself.
+   */
+  void estimated(Map<Integer, Integer> live, int firstReclaimable) throws IOException {
+    findMissing(live);
+    for (DataSegment s : List.copyOf(segments.values())) {
+      if (s.id() >= firstReclaimable && s.id() < firstNew) {
+        s.estimated(live.getOrDefault(s.id(), 0));
+        if (!live.containsKey(s.id()) && segments.remove(s.id(), s)) {
+          s.close();
+        }
+      }
+    }
+  }
+
+  private void findMissing(Map<Integer, Integer> live) {
+    long blocks = 0;
+    for (Map.Entry<Integer, Integer> e : live.entrySet()) {
+      if (e.getKey() < firstNew && !segments.containsKey(e.getKey())) {
+        blocks += e.getValue();
+      }
+    }
+    if (blocks > missingBlocks && !disk.isReplicated()) {
+      LOG.error(
+          "objects={} event=segments-missing blocks={} cause=\"deleted files, or the wrong"
+              + " directory; reads return EIO until the segments are restored\"",
+          disk.name(),
+          blocks);
+    }
+    missingBlocks = blocks;
   }
 
   /** Returns the size of the segments that may hold data which the index has lost. */
@@ -511,7 +540,11 @@ final class SegmentBlockAllocator implements AutoCloseable {
 
   /** Returns the number of blocks that objects reference, committed or not. */
   long liveBlocks() {
-    return segments.values().stream().mapToLong(DataSegment::liveBlocks).sum();
+    // In a set, the negative count of an older segment corrects the inherited size.
+    return segments.values().stream()
+        .mapToLong(DataSegment::liveBlocks)
+        .filter(n -> n > 0 || disk.isReplicated())
+        .sum();
   }
 
   /**

@@ -65,6 +65,12 @@ final class SnapshotStoreSimTest {
     SeededSimulationRunner.each(RUNS, seed -> new Simulation(seed, Optional.empty()).go());
   }
 
+  @Test
+  void theSegmentIndexFollowsAllChanges() {
+    SeededSimulationRunner.each(
+        RUNS / 4, seed -> new Simulation(seed, Optional.empty()).indexedFrom(seed % 50).go());
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"PRESERVE_BLOCKS", "PURGE_BEFORE_LATER_SNAPSHOTS", "KEEP_SHARED_VERSIONS"})
   void detectsEachDisabledRule(SnapshotSafetyRule rule) {
@@ -111,6 +117,7 @@ final class SnapshotStoreSimTest {
     private SnapshotSet set = SnapshotSet.NONE;
     private long nextInode = 2;
     private int knownLosses;
+    private long firstIndexedStep = STEPS;
 
     Simulation(long seed, Optional<SnapshotSafetyRule> disabled) throws Exception {
       random = new Random(seed);
@@ -119,8 +126,20 @@ final class SnapshotStoreSimTest {
       osd.injectFaults(true, crashes);
     }
 
+    Simulation indexedFrom(long step) {
+      firstIndexedStep = step;
+      return this;
+    }
+
     void go() throws Exception {
       for (int i = 0; i < STEPS; i++) {
+        if (i >= firstIndexedStep && i % 4 == 0) {
+          osd.store.indexSegments();
+          for (int n = random.nextInt(100);
+              n > 0 && (osd.store.runBackground() || osd.store.commit());
+              n--) {}
+          osd.store.requireCorrectSegmentIndex();
+        }
         step();
         recover();
       }
@@ -451,6 +470,10 @@ final class SnapshotStoreSimTest {
       recover();
       settle();
       recover();
+      if (firstIndexedStep < STEPS) {
+        osd.store.indexSegments(); // the round after a crash may have met a refused commit
+        settle();
+      }
       assertThat(osd.store.referencesNoBlockTwice()).isTrue();
       assertThat(osd.store.hasNoStrayInlineBlocks()).isTrue();
       assertThat(osd.store.unreferencedBlocks()).isZero();

@@ -86,6 +86,14 @@ class CodedSetSimTest {
     simulation.files.readAll();
   }
 
+  @Test
+  void theCoderLosesNothingThroughTheSegmentIndex() {
+    SeededSimulationRunner.each(
+        SEEDS / 2,
+        seed ->
+            new Simulation(seed, EnumSet.allOf(CodingSafetyRule.class)).withSegmentIndex().go());
+  }
+
   @ParameterizedTest
   @EnumSource(CodingSafetyRule.class)
   void detectsEachDisabledRule(CodingSafetyRule rule) {
@@ -127,6 +135,7 @@ class CodedSetSimTest {
     private Actor waiting = Actor.NONE;
 
     private boolean hasCodedDuringRead;
+    private boolean indexesSegments;
 
     /** OSDs that have left without a replacement. */
     private int vacancies;
@@ -142,8 +151,17 @@ class CodedSetSimTest {
       set.timesOut = () -> waiting == Actor.CODER && random.nextInt(15) == 0;
     }
 
+    Simulation withSegmentIndex() {
+      indexesSegments = true;
+      return this;
+    }
+
     void go() throws Exception {
       for (int i = 0; i < STEPS; i++) {
+        if (indexesSegments && random.nextInt(8) == 0) {
+          set.master().store.indexSegmentsWhen(() -> true);
+          set.records.requireCorrectSegmentIndex();
+        }
         set.client.dropsMessages = random.nextInt(6) == 0;
         set.advanceTime(
             Duration.ofMillis(random.nextInt(50) == 0 ? 700_000 : random.nextInt(1_500)));

@@ -12,6 +12,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
+import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.tool.Repair;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
@@ -23,6 +24,8 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -294,6 +297,34 @@ final class LostIndexTest {
             assertThat(read(store, NEW)).isZero();
           });
     }
+  }
+
+  @Test
+  void aSegmentIndexThatHasLostRecordsIsNotTrusted() throws Exception {
+    with("lsm", store -> write(store, OLD, BYTES, 1));
+    List<Path> lost;
+    try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
+      SegmentIndex segments = new SegmentIndex(ObjectIndexRecordStore.of(index));
+      long ignored = index.checkpoint(dir.resolve("first"));
+      List<Path> kept = tables();
+      WriteBatch stamps = new WriteBatch();
+      segments.putStamps(stamps, Set.of(1), 1);
+      index.commitAndWait(stamps, Durability.SYNC);
+      ignored = index.checkpoint(dir.resolve("second"));
+      lost = tables().stream().filter(table -> !kept.contains(table)).toList();
+      index.commitAndWait(segments.putState(new WriteBatch(), Optional.empty()), Durability.SYNC);
+    }
+    for (Path table : lost) {
+      Files.delete(table);
+    }
+    var ignored = Repair.run(dir.resolve("lsm"), false, Map.of());
+
+    with(
+        "lsm",
+        store -> {
+          assertThat(store.copy().index().segments().isComplete()).isFalse();
+          assertThat(read(store, OLD)).isEqualTo((byte) 1);
+        });
   }
 
   private List<Path> tables() throws IOException {

@@ -250,6 +250,42 @@ final class ReplicaSetRecoveryTest {
   }
 
   @Test
+  void aRestartedMemberReadsOnlyTheObjectsOfChangedSegments() throws Exception {
+    put(D, true, true, true, false);
+    write(200);
+    store.indexSegmentsWhen(() -> true);
+    steps(3);
+    put(E, true, false, true, false);
+    write(2);
+
+    restartAfterAbsence(E);
+
+    assertThat(nodes[E].index.objectReads()).isLessThan(40);
+    assertThat(nodes[E].holdsAll(records)).isTrue();
+    assertThat(disks[E].allocatedBlocks()).isEqualTo(records.liveBlocks());
+  }
+
+  @Test
+  void aMemberThatIsFarBehindHealsPageByPage() throws Exception {
+    put(D, true, true, true, false);
+    store.indexSegmentsWhen(() -> true);
+    steps(3);
+    put(E, true, false, true, false);
+    write(200);
+
+    restartAfterAbsence(E);
+
+    assertThat(nodes[E].holdsAll(records)).isTrue();
+  }
+
+  private void restartAfterAbsence(int member) {
+    start(member, disks[member].afterPowerLoss());
+    put(member, true, true, true, false);
+    steps(3);
+    assertThat(monitor.isComplete(node(member))).isTrue();
+  }
+
+  @Test
   void rescansIfTooManyObjectsWereSkipped() throws Exception {
     write(30);
     start(A, new SimSegmentDisk(9));

@@ -107,6 +107,13 @@ class ReplicaSetSimTest {
   }
 
   @Test
+  void membersHealAndReclaimThroughTheSegmentIndex() {
+    SeededSimulationRunner.each(
+        SEEDS / 2,
+        seed -> new Simulation(seed, Mutant.NONE).withSnapshots().withSegmentIndex().go());
+  }
+
+  @Test
   void aMemberFetchesAMissedBlockThatIsPreservedMeanwhile() throws Exception {
     new Simulation(1, Mutant.NONE).withSnapshots().overwriteDuringHealing();
   }
@@ -227,6 +234,7 @@ class ReplicaSetSimTest {
     private final boolean hasWitness;
 
     private boolean takesSnapshots;
+    private boolean indexesSegments;
     private Optional<Runnable> beforeNextFetch = Optional.empty();
     private SnapshotSet set = SnapshotSet.NONE;
 
@@ -257,6 +265,11 @@ class ReplicaSetSimTest {
       serve(0);
     }
 
+    Simulation withSegmentIndex() {
+      indexesSegments = true;
+      return this;
+    }
+
     Simulation withSnapshots() {
       takesSnapshots = true;
       Arrays.stream(nodes).forEach(node -> node.runsOldRelease = false);
@@ -270,6 +283,10 @@ class ReplicaSetSimTest {
           deliverDelayed();
         }
         step(random.nextInt(111));
+        if (indexesSegments && random.nextInt(4) == 0) {
+          store.indexSegmentsWhen(() -> true);
+          records.requireCorrectSegmentIndex();
+        }
         if (takesSnapshots && random.nextInt(12) == 0) {
           takeSnapshot();
         }
@@ -745,7 +762,7 @@ class ReplicaSetSimTest {
               List.of(),
               disk,
               new ObjectStore.Sizes(32L * BLOCK, 0, 16 << 10, 0, 0, 16),
-              () -> Instant.ofEpochSecond(1_000_000),
+              () -> Instant.ofEpochSecond(1_000_000, indexesSegments ? now : 0),
               Runnable::run,
               Runnable::run);
       monitor = new ReplicaSetHealingCoordinator(disk, store);

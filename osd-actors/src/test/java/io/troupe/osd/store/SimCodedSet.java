@@ -131,7 +131,7 @@ final class SimCodedSet {
               List.of(),
               disk,
               new ObjectStore.Sizes(SEGMENT_BYTES, 0, 16 << 10, 0, 0, 16),
-              () -> Instant.ofEpochSecond(1_000_000),
+              () -> Instant.ofEpochSecond(1_000_000, now),
               Runnable::run,
               Runnable::run);
       this.monitor = new ReplicaSetHealingCoordinator(replicated, store);

@@ -1,5 +1,7 @@
 package io.troupe.osd.store;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
@@ -66,6 +68,7 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
   private Optional<StoreException.Kind> readFailure = Optional.empty();
   private boolean hidesObjects;
   private int scans;
+  private int objectReads;
   private long mostBytes = 4 << 20;
   private BooleanSupplier isWithoutPower = () -> false;
 
@@ -176,6 +179,41 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
   /** Shows the index as it is halfway through the installation of a snapshot. */
   synchronized void hideObjects(boolean hides) {
     hidesObjects = hides;
+  }
+
+  /** How many objects were looked up, or lay in the range of a cursor. */
+  synchronized int objectReads() {
+    return objectReads;
+  }
+
+  /** Checks that each block has a back reference, and that each valid count is exact. */
+  synchronized void requireCorrectSegmentIndex() {
+    SegmentIndex segments = new SegmentIndex(this);
+    if (readFailure.isPresent() || !segments.isComplete()) {
+      return;
+    }
+    Map<Integer, Integer> counts = new HashMap<>();
+    table("osd.object")
+        .forEach(
+            (key, map) ->
+                BlockMap.visitStored(
+                    ByteBuffer.wrap(map.value()),
+                    (location, blocks) -> {
+                      int segment = BlockMap.segmentOf(location);
+                      byte[] object =
+                          ObjectIndexKeys.object(
+                              ObjectIndexKeys.fileIn(key), ObjectIndexKeys.objectIn(key));
+                      assertThat(segments.objectsOf(segment, object, 1))
+                          .as("back reference")
+                          .containsExactly(object);
+                      counts.merge(segment, blocks, Integer::sum);
+                    }));
+    Map<Integer, SegmentIndex.Usage> usage = segments.usage();
+    assertThat(counts.keySet()).as("stamped segments").allMatch(usage::containsKey);
+    usage.forEach(
+        (id, u) ->
+            u.liveBlocks()
+                .ifPresent(n -> assertThat(n).as("recorded count").isEqualTo(counts.get(id))));
   }
 
   /** How many cursors over objects have been opened. */
@@ -438,7 +476,8 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
 
   @Override
   public Index index(String name) {
-    return new Index(name, 1 + INDICES.indexOf(name));
+    return new Index(
+        name, 1 + (name.equals(SegmentIndex.NAME) ? INDICES.size() : INDICES.indexOf(name)));
   }
 
   @Override
@@ -448,12 +487,14 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
 
   @Override
   public synchronized Optional<Versioned> getVersioned(Index index, byte[] key) {
+    objectReads += index.name().equals("osd.object") ? 1 : 0;
     return Optional.ofNullable(readable(index).get(key));
   }
 
   @Override
   public synchronized Cursor cursor(Index index, KeyRange range) {
     scans += index.name().equals("osd.object") ? 1 : 0;
+    objectReads += index.name().equals("osd.object") ? in(index, range).size() : 0;
     return new SimCursor(new TreeMap<>(in(index, range)));
   }
 

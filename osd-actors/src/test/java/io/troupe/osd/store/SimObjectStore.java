@@ -45,6 +45,7 @@ public final class SimObjectStore {
   private Instant now = Instant.ofEpochSecond(1_000_000);
   private InlineDataPolicy.Limits limits = InlineDataPolicy.Limits.WITHOUT_STAGING;
   private boolean extendsVersions = true;
+  private boolean indexesSegments;
   private boolean refusesStartRecords;
   private Optional<SimStoreCoder> coder = Optional.empty();
   private ObjectStore store;
@@ -126,6 +127,7 @@ public final class SimObjectStore {
         coder.isPresent() ? coder.get().open(disk, records, factory) : factory.open(disk);
     opened.inlineBudget().limitBy(() -> limits);
     opened.extendVersionsWhen(() -> extendsVersions);
+    opened.indexSegmentsWhen(() -> indexesSegments);
     records.hold(stepwise);
     return opened;
   }
@@ -133,6 +135,18 @@ public final class SimObjectStore {
   /** See {@link ObjectStore#extendVersionsWhen}; on at first, and survives restarts. */
   void extendVersions(boolean isOn) {
     extendsVersions = isOn;
+  }
+
+  /** Enables the segment index, and lets its next round begin. */
+  public void indexSegments() {
+    indexesSegments = true;
+    advanceTime(Duration.ofMinutes(1));
+    store.indexSegmentsWhen(() -> true);
+  }
+
+  /** See {@link SimIndexRecordStore#requireCorrectSegmentIndex}. */
+  public void requireCorrectSegmentIndex() {
+    records.requireCorrectSegmentIndex();
   }
 
   List<PreservedVersion> versionsOf(FileId file) throws ObjectStoreException {

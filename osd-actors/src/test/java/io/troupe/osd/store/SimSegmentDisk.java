@@ -52,6 +52,19 @@ public final class SimSegmentDisk implements SegmentDisk {
     /** Blocks that take space. */
     BitSet allocated = new BitSet();
 
+    /** The blocks that were holes at the last sync. */
+    final BitSet syncedHoles = new BitSet();
+
+    /**
+     * Allocates all durable blocks, except the holes that a sync of the original has made durable.
+     */
+    void allocateLike(FileImage original) {
+      syncedHoles.or(original.syncedHoles);
+      syncedHoles.andNot(original.allocated);
+      allocated.set(0, Math.ceilDiv(current.length, BLOCK));
+      allocated.andNot(syncedHoles);
+    }
+
     void put(int offset, byte[] bytes) {
       if (offset + bytes.length > current.length) {
         current = Arrays.copyOf(current, offset + bytes.length);
@@ -201,7 +214,7 @@ public final class SimSegmentDisk implements SegmentDisk {
           FileImage survivor = new FileImage();
           survivor.current = survived(c);
           survivor.durable = survivor.current.clone();
-          survivor.allocated.set(0, Math.ceilDiv(survivor.current.length, BLOCK));
+          survivor.allocateLike(c);
           next.files.put(id, survivor);
         });
     return next;
@@ -223,7 +236,7 @@ public final class SimSegmentDisk implements SegmentDisk {
           FileImage kept = new FileImage();
           kept.current = c.durable.clone();
           kept.durable = c.durable.clone();
-          kept.allocated.set(0, Math.ceilDiv(kept.current.length, BLOCK));
+          kept.allocateLike(c);
           backup.files.put(id, kept);
         });
     return backup;
@@ -465,6 +478,8 @@ public final class SimSegmentDisk implements SegmentDisk {
         fileImage.hasFailed |= f != Fault.NONE;
         fileImage.unforced = new ArrayList<>();
         fail(f);
+        fileImage.syncedHoles.set(0, Math.ceilDiv(fileImage.current.length, BLOCK));
+        fileImage.syncedHoles.andNot(fileImage.allocated);
       }
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.lsm.tool.Loss;
+import io.troupe.osd.store.SegmentIndex;
 import io.troupe.sharding.directory.LocalClusterCatalogReader;
 import java.util.Arrays;
 import java.util.List;
@@ -23,6 +24,9 @@ final class RepairDataLossExplainer {
   }
 
   private static Optional<String> explain(Loss loss) {
+    if (loss.indexName().equals(SegmentIndex.NAME)) {
+      return Optional.of("the OSD builds its segment index again in the background");
+    }
     if (loss.indexName().startsWith("osd.")) {
       return Optional.of("the location of some files' data is lost: reading them fails with EIO");
     }

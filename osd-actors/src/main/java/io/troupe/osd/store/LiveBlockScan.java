@@ -1,0 +1,103 @@
+package io.troupe.osd.store;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/**
+ * Determines the live blocks of all segments, in steps. It reads only the objects of the segments
+ * that have changed since they were counted, and of those that the caller includes. Without a
+ * complete {@link SegmentIndex} it reads all objects. It misses no block that stays referenced. Not
+ * thread-safe.
+ */
+public final class LiveBlockScan {
+  /**
+   * Merging the references of more segments would take over 8 MiB, so all objects are read instead.
+   */
+  private static final int MAX_MERGED_SEGMENTS = 4096;
+
+  private final ReferencedBlockIndex index;
+  private final boolean isIndexed;
+  private final Map<Integer, Integer> counts = new HashMap<>();
+  private final Set<Integer> scanned = new TreeSet<>();
+  private Optional<BackReferenceCursor> references = Optional.empty();
+  private byte[] next = new byte[0];
+
+  /** Reads the recorded counts. */
+  public LiveBlockScan(ReferencedBlockIndex index) {
+    this.index = index;
+    this.isIndexed = index.segments().isComplete();
+    if (isIndexed) {
+      index
+          .segments()
+          .usage()
+          .forEach(
+              (id, usage) ->
+                  usage
+                      .liveBlocks()
+                      .ifPresentOrElse(n -> counts.put(id, n), () -> scanned.add(id)));
+    }
+  }
+
+  boolean isIndexed() {
+    return isIndexed;
+  }
+
+  /** Whether the scan visits all objects of a segment. */
+  public boolean covers(int segment) {
+    return !isIndexed || scanned.contains(segment);
+  }
+
+  /** Makes the scan visit all objects of these segments. Call it before the first step. */
+  public void include(Collection<Integer> segments) {
+    scanned.addAll(segments);
+    segments.forEach(counts::remove);
+  }
+
+  /** Visits some objects, and returns whether the scan is complete. */
+  public boolean step(int objects, Consumer<ReferencedBlockIndex.Entry> visitor) {
+    if (!isIndexed || scanned.size() > MAX_MERGED_SEGMENTS) {
+      List<ReferencedBlockIndex.Entry> found = index.scan(next, objects);
+      for (ReferencedBlockIndex.Entry object : found) {
+        visit(object, visitor);
+        next = object.successor();
+      }
+      return found.size() < objects;
+    }
+    if (references.isEmpty()) {
+      references = Optional.of(new BackReferenceCursor(index, scanned));
+    }
+    for (int i = 0; i < objects; i++) {
+      Optional<BackReferenceCursor.Referrer> found = references.get().next();
+      if (found.isEmpty()) {
+        return true;
+      }
+      found.get().records().forEach(record -> visit(record, visitor));
+    }
+    return false;
+  }
+
+  private void visit(
+      ReferencedBlockIndex.Entry object, Consumer<ReferencedBlockIndex.Entry> visitor) {
+    object.forEachRun(
+        (from, below) -> {
+          if (covers(BlockMap.segmentOf(from))) {
+            counts.merge(BlockMap.segmentOf(from), (int) (below - from), Integer::sum);
+          }
+        });
+    visitor.accept(object);
+  }
+
+  /**
+   * Returns the live blocks of the segments that have any; before the first step, the recorded
+   * counts.
+   */
+  public Map<Integer, Integer> counts() {
+    return counts;
+  }
+}
