@@ -54,6 +54,7 @@ public final class ScaleBench implements Callable<Integer> {
     if (!isSmall) {
       figures.putAll(print("servers with 12 disks of 20 TB", LargeClusterScenario.measure()));
     }
+    figures.putAll(print("the replies of a DIR with many sets", ManySetsScenario.measure()));
     if (json != null) {
       Files.writeString(
           json,
