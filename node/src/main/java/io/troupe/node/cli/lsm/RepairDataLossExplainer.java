@@ -6,6 +6,7 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.osd.store.SegmentIndex;
 import io.troupe.sharding.directory.LocalClusterCatalogReader;
+import io.troupe.sharding.group.DirServiceStorageKeys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +38,10 @@ final class RepairDataLossExplainer {
     if (loss.indexName().startsWith("mrc.")) {
       return Optional.of(
           "some file names and attributes are lost, unless other nodes have replicas of them");
+    }
+    if (loss.indexName().equals(DirServiceStorageKeys.CATALOG_INDEX)) {
+      return Optional.of(
+          "the DIR may have lost volumes and replica sets, unless other nodes have replicas of it");
     }
     return loss.indexName().equals("state") && mayHold(loss, DIR_STATE_KEY)
         ? Optional.of("the DIR may have lost all volumes, unless other nodes have replicas of it")
