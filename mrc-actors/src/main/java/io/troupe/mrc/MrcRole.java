@@ -261,9 +261,7 @@ public final class MrcRole {
   private DirectoryPlacement directories(PartitionId partition) {
     int partitions =
         dirViewCache.view().volume(partition.volume()).map(v -> v.partitions().size()).orElse(1);
-    return partitions == 1
-        ? DirectoryPlacement.WITH_PARENT
-        : new HashedDirectoryPlacement(partitions, spreadLevels);
+    return new HashedDirectoryPlacement(partitions, spreadLevels);
   }
 
   private Behavior<VolumeCommand> withFollowerReads(

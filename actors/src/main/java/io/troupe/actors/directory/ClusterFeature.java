@@ -30,6 +30,9 @@ public enum ClusterFeature {
   /** Sites and read-only replicas. */
   SITES(ProtocolVersions.RELEASE_0_3),
 
+  /** The addition of metadata partitions to an existing volume. */
+  ADDED_PARTITIONS(ProtocolVersions.RELEASE_0_4),
+
   /** The maintenance of hosts, and the limit on the automatic replacement of OSDs. */
   MAINTENANCE(ProtocolVersions.RELEASE_0_4),
 

@@ -198,6 +198,13 @@ public sealed interface DirServiceCommand {
    */
   record ResumeReplacement(ActorRef<Result<Done>> replyTo) implements DirServiceCommand {}
 
+  /**
+   * Appends metadata partitions up to a total. The volume's first partition must expect them: see
+   * {@code VolumeCommand.CountPartitions}. Needs {@link ClusterFeature#ADDED_PARTITIONS}.
+   */
+  record AddPartitions(VolumeId volume, int total, ActorRef<Result<Done>> replyTo)
+      implements DirServiceCommand {}
+
   /** Requests the DIR's members and their replication progress. */
   record GetKeepers(ActorRef<Result<KeepersStatus>> replyTo) implements DirServiceCommand {}
 

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A volume's entry in the DIR's catalog.
@@ -53,6 +54,11 @@ public record RegisteredVolume(
 
   public RegisteredVolume with(VolumePolicy other) {
     return new RegisteredVolume(id, name, other, partitions, state);
+  }
+
+  public RegisteredVolume plus(List<PartitionRecord> added) {
+    return new RegisteredVolume(
+        id, name, policy, Stream.concat(partitions.stream(), added.stream()).toList(), state);
   }
 
   public RegisteredVolume in(VolumeRecord.State next) {

@@ -527,6 +527,8 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         DirServiceCommand.ResumeReplacement.class,
         SnapshotRequest.ListRetained.class,
         ReplicaCommand.ListVolumes.class,
-        FileCommand.Rebalance.class);
+        FileCommand.Rebalance.class,
+        VolumeCommand.CountPartitions.class,
+        DirServiceCommand.AddPartitions.class);
   }
 }

@@ -63,6 +63,15 @@ public sealed interface VolumeCommand {
    */
   record Initialize(VolumePolicy policy, ActorRef<Result<Done>> replyTo) implements Asked {}
 
+  /**
+   * Asks the first partition how many partitions are ready for directories. Needs {@link
+   * io.troupe.actors.directory.ClusterFeature#ADDED_PARTITIONS}.
+   *
+   * @param expectsMore makes it record that number, so that it recognizes the partitions that the
+   *     DIR adds later
+   */
+  record CountPartitions(boolean expectsMore, ActorRef<Result<Integer>> replyTo) implements Asked {}
+
   /** Removes all metadata and data of the volume, and replies when nothing is left. */
   record Destroy(ActorRef<Result<Done>> replyTo) implements Asked {}
 

@@ -18,6 +18,7 @@ import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.directory.VolumePolicyNames;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ErasureCode;
@@ -346,6 +347,34 @@ public final class TroupeAdmin implements AutoCloseable {
                                                 volume, sites.names(), root, metadata, r));
                                   }));
                 }));
+  }
+
+  /**
+   * Adds metadata partitions to a volume until it has the given total, and returns how many are
+   * ready. The others follow within seconds; repeat the call to wait for them. Fails with EINVAL if
+   * the volume has more.
+   */
+  public CompletionStage<Integer> addPartitions(String volume, int total) {
+    return clusterView()
+        .thenCompose(
+            view -> {
+              if (!ClusterFeature.ADDED_PARTITIONS.isEnabled(view)) {
+                return unwrap(UpgradeRequired.<Integer>refusal());
+              }
+              VolumeId id =
+                  view.volume(volume)
+                      .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
+                      .orElseThrow(() -> new FsException(Errno.ENOENT, "no volume " + volume))
+                      .id();
+              return this.<Integer>askMrc(
+                      new PartitionId(id, 0), r -> new VolumeCommand.CountPartitions(true, r))
+                  .thenCompose(
+                      ready ->
+                          unwrap(
+                                  cluster.<Done>askDirectory(
+                                      r -> new DirServiceCommand.AddPartitions(id, total, r)))
+                              .thenApply(done -> ready));
+            });
   }
 
   /** Returns 0 for an unknown volume, which the DIR then refuses. */

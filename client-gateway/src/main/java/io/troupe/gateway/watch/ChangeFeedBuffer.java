@@ -52,12 +52,17 @@ final class ChangeFeedBuffer {
 
   private void parse(String cursor) {
     String[] parts = cursor.split("-", -1);
-    if (parts.length != positions.length + 2
+    if (parts.length < 3
+        || parts.length > positions.length + 2
         || !parts[0].equals(source.name())
         || !Arrays.stream(parts).skip(2).allMatch(p -> p.matches("[1-9a-z][0-9a-z]{0,11}"))) {
       throw new FsException(
           Errno.EINVAL,
           cursor + " is not a cursor of this volume; use one that a watch has reported, or none");
+    }
+    if (parts.length < positions.length + 2) {
+      hasGap = true; // partitions were added since
+      return;
     }
     Arrays.setAll(positions, p -> Long.parseLong(parts[p + 2], Character.MAX_RADIX));
     hasGap = !parts[1].equals(root); // the path now names a different directory
@@ -80,6 +85,7 @@ final class ChangeFeedBuffer {
    * @param waits whether to long-poll briefly, if the volume has one partition and no new notices
    */
   void fetch(boolean waits) {
+    hasGap |= source.partitions() > positions.length;
     List<CompletableFuture<Result<Notices>>> replies =
         IntStream.range(0, positions.length)
             .mapToObj(p -> requestPage(p, waits && positions.length == 1))

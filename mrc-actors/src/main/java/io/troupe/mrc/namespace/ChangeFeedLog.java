@@ -58,6 +58,16 @@ final class ChangeFeedLog {
     cachedSpan = Optional.of(span);
   }
 
+  /** Makes every watcher find a gap. */
+  void interrupt() {
+    span()
+        .ifPresent(
+            s ->
+                put(
+                    new ChangeFeedCodec.Span(
+                        s.oldest(), s.next() + 1, s.next() + 1, s.lastPollSecond())));
+  }
+
   /** Appends a notice and deletes up to two expired ones, so that an unwatched feed drains away. */
   void add(Supplier<Notice> notice) {
     if (span().isEmpty()) {

@@ -323,6 +323,23 @@ public final class NamespaceWriter {
     overlay.put(MetadataTableId.QUOTA, parents().completeKey(), QuotaRecordReader.encode());
   }
 
+  /** Raises the number of the volume's partitions that may get directories, and returns it. */
+  public Result<Integer> recordReadyPartitions(int count) {
+    if (!tables.isLive()) {
+      return volumeRemoved();
+    }
+    QuotaRecordReader stored = accounts().records();
+    int before = stored.readyPartitions();
+    if (count > before) {
+      overlay.put(
+          MetadataTableId.QUOTA, stored.readyPartitionsKey(), QuotaRecordReader.encode(count));
+      if (before != 0) {
+        feed.interrupt(); // a watch of any release then starts again, with all partitions
+      }
+    }
+    return Result.ok(Math.max(before, count));
+  }
+
   /** Whether the preconditions on this partition's entries still hold. */
   public boolean preconditionsHold(List<DentryPrecondition> preconditions) {
     return preconditions.stream()

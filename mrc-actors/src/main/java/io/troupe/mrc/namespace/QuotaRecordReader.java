@@ -32,6 +32,7 @@ import java.util.stream.Stream;
  * 7 | inode (i64) | subtree (i64)          | links inside (i64), see {@link CrossSubtreeHardLinks} |
  * 8                                        | empty: all files have a parent, see {@link MissingParentPointerScanner} |
  * 9 | inode (i64)                          | see {@link LostAndFoundRecords} |
+ * 10                                       | the volume's ready partitions (i64), once it has grown |
  * </pre>
  */
 public final class QuotaRecordReader {
@@ -49,6 +50,7 @@ public final class QuotaRecordReader {
   private static final byte NAMES_INSIDE = 7;
   static final byte PARENTS_COMPLETE = 8;
   static final byte LOST_AND_FOUND = 9;
+  private static final byte READY_PARTITIONS = 10;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();
@@ -86,6 +88,11 @@ public final class QuotaRecordReader {
   /** Whether the volume has ever had a quota. */
   public boolean isEnabled() {
     return countedUpTo().isPresent();
+  }
+
+  /** See {@link NamespaceWriter#recordReadyPartitions}; 0 without a record. */
+  public int readyPartitions() {
+    return get(readyPartitionsKey()).map(in -> (int) in.getLong()).orElse(0);
   }
 
   public boolean areComplete() {
@@ -235,6 +242,10 @@ public final class QuotaRecordReader {
 
   private byte[] prefix(byte kind) {
     return keys.partitionPrefix(partition, 1).put(kind).array();
+  }
+
+  byte[] readyPartitionsKey() {
+    return prefix(READY_PARTITIONS);
   }
 
   byte[] progressKey() {

@@ -24,4 +24,14 @@ public interface DirectoryPlacement {
   default boolean spreads(int depth) {
     return !equals(WITH_PARENT);
   }
+
+  /** Returns the same rule for another partition count. */
+  default DirectoryPlacement over(int count) {
+    return this;
+  }
+
+  /** Whether directories at any depth leave their parent's partition, because that is large. */
+  default boolean isOverflowing() {
+    return false;
+  }
 }

@@ -44,4 +44,9 @@ public record HashedDirectoryPlacement(int partitions, int levels) implements Di
     h = (h ^ (h >>> 33)) * 0xff51afd7ed558ccdL;
     return (int) Long.remainderUnsigned(h ^ (h >>> 33), partitions);
   }
+
+  @Override
+  public DirectoryPlacement over(int count) {
+    return count == partitions ? this : new HashedDirectoryPlacement(count, levels);
+  }
 }

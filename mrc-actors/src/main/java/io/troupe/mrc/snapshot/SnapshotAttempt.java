@@ -99,6 +99,7 @@ final class SnapshotAttempt {
   private Phase phase = Phase.FLUSHING;
   private long deadline;
   private int number;
+  private int partitionCount;
   private boolean hasThawed;
   private Instant moment;
   private InformedStores informed;
@@ -230,7 +231,7 @@ final class SnapshotAttempt {
       Function<ActorRef<Result<T>>, SnapshotRequest> request, Consumer<List<T>> next) {
     Phase asking = phase;
     List<T> replies = new ArrayList<>();
-    for (int i = 0; i < services.partitions(); i++) {
+    for (int i = 0; i < partitionCount; i++) {
       int partition = i;
       services.askPartition(
           partition,
@@ -241,7 +242,7 @@ final class SnapshotAttempt {
             }
             if (result instanceof Result.Failed<T> f) {
               fail("metadata partition " + partition + ": " + f.detail());
-            } else if (replies.add(result.orThrow()) && replies.size() == services.partitions()) {
+            } else if (replies.add(result.orThrow()) && replies.size() == partitionCount) {
               next.accept(replies);
             }
           });
@@ -249,6 +250,7 @@ final class SnapshotAttempt {
   }
 
   private void freeze() {
+    partitionCount = services.partitions();
     clients.statuses().stream()
         .filter(client -> !leftOut.containsKey(client.id()))
         .forEach(client -> held.put(client.id(), client.label()));
@@ -317,6 +319,10 @@ final class SnapshotAttempt {
   }
 
   private void release() {
+    if (services.partitions() != partitionCount) {
+      fail("metadata partitions were added meanwhile");
+      return;
+    }
     for (QuiesceTable.Status client : clients.statuses()) {
       if (client.hasChanged()
           && !held.containsKey(client.id())

@@ -228,9 +228,6 @@ final class SnapshotDistributor {
   SnapshotDistributor(CoordinatorServices services, CatalogStore catalog) {
     this.services = services;
     this.catalog = catalog;
-    for (int number = 0; number < services.partitions(); number++) {
-      partitions.add(new PartitionTarget(number));
-    }
   }
 
   private static List<Trim> trims(SnapshotCatalog of) {
@@ -241,6 +238,9 @@ final class SnapshotDistributor {
   void advance() {
     if (catalog.get().set().version() == 0) {
       return;
+    }
+    while (partitions.size() < services.partitions()) {
+      partitions.add(new PartitionTarget(partitions.size()));
     }
     Set<OsdId> all = services.stores();
     stores.keySet().retainAll(all);

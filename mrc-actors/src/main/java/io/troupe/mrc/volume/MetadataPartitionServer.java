@@ -6,6 +6,7 @@ import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -73,13 +74,15 @@ final class MetadataPartitionServer {
   private final PartitionSnapshotService snapshots;
   private final Set<DelegationSafetyRule> rules;
   private final PartitionClientAdministration clients;
+  private final PartitionGrowth growth;
+  private final SizeAwareDirectoryPlacement directories;
   private int clusterProtocol;
 
   /**
    * Creates a server whose requests wait for recovery.
    *
    * @param placement chooses the OSDs of a new file
-   * @param directories chooses the partition of a new directory
+   * @param directoryRule chooses the partition of a new directory
    * @param disk persists the batches
    */
   MetadataPartitionServer(
@@ -87,7 +90,7 @@ final class MetadataPartitionServer {
       MrcSettings settings,
       MetadataKeyValueReader records,
       FilePlacement placement,
-      DirectoryPlacement directories,
+      DirectoryPlacement directoryRule,
       PartitionLeadership leadership,
       Clock clock,
       PartitionServerIncarnation incarnation,
@@ -105,6 +108,10 @@ final class MetadataPartitionServer {
     this.incarnation = incarnation;
     this.leadership = leadership;
     this.corruptRecordReporter = new CorruptRecordReporter(partition);
+    this.growth =
+        new PartitionGrowth(partition, directoryRule.partitions(), records, context, this::change);
+    this.directories =
+        new SizeAwareDirectoryPlacement(partition.number(), directoryRule, growth, context);
     RetryDeduplicator retryDeduplicator = new RetryDeduplicator();
     this.partitionOpenFileTracker =
         new PartitionOpenFileTracker(
@@ -150,7 +157,7 @@ final class MetadataPartitionServer {
     this.quotaRebalancer =
         new QuotaRebalancer(
             partition,
-            directories.partitions(),
+            growth::participants,
             namespace.quotas(),
             new OrphanQuotaTracker(namespace, clock),
             context,
@@ -179,7 +186,7 @@ final class MetadataPartitionServer {
 
     this.parents =
         new ParentPointerBackfill(
-            partition, directories.partitions(), namespace, context, this::change);
+            partition, growth::participants, namespace, context, this::change);
     this.watchers = new ChangeFeedPollHandler(context, this::change);
     this.changeBatcher =
         new MetadataChangeBatcher(
@@ -200,7 +207,7 @@ final class MetadataPartitionServer {
     this.snapshots =
         new PartitionSnapshotService(
             partition,
-            directories.partitions(),
+            growth::participants,
             loader.records(),
             new PartitionFreeze.Parts(
                 namespace,
@@ -212,6 +219,7 @@ final class MetadataPartitionServer {
             context,
             clock,
             this::runGuarded);
+    changeBatcher.whenRecovered(() -> runGuarded(growth::begin), Optional.empty());
     changeBatcher.whenRecovered(
         () -> runGuarded(partitionOpenFileTracker::recoverSessions), Optional.empty());
     changeBatcher.whenRecovered(() -> runGuarded(delegationHandler::begin), Optional.empty());
@@ -238,6 +246,28 @@ final class MetadataPartitionServer {
     }
     if (isUpgrade && ClusterFeature.RESILIENCE.isEnabled(protocol)) {
       changeBatcher.whenRecovered(() -> runGuarded(parents::enable), Optional.empty());
+    }
+  }
+
+  /**
+   * Applies the DIR's partition count. Call about once a second.
+   *
+   * @param spreadAbove the number of inodes from which this partition counts as large
+   */
+  void applyPartitions(int count, VolumePolicy policy, long spreadAbove) {
+    if (count > 1) {
+      changeBatcher.whenRecovered(
+          () ->
+              runGuarded(
+                  () -> {
+                    growth.advance(count, policy);
+                    long inodes =
+                        namespace.usage() instanceof Result.Ok<VolumeUsage>(VolumeUsage u)
+                            ? u.inodes()
+                            : 0;
+                    directories.survey(inodes, spreadAbove, clusterProtocol);
+                  }),
+          Optional.of(why -> {}));
     }
   }
 
@@ -334,7 +364,11 @@ final class MetadataPartitionServer {
   }
 
   private void dispatch(VolumeCommand.Asked command) {
+    if (growth.postpones(command)) {
+      return;
+    }
     switch (command) {
+      case VolumeCommand.CountPartitions c -> growth.handle(c);
       case VolumeCommand.Read c -> read(0, c, command);
       case VolumeCommand.Held c
           when delegationHandler.delegations().isUnawareOfRestart(c.holder()) ->
@@ -362,7 +396,7 @@ final class MetadataPartitionServer {
               QueuedMetadataChange.<Done>growing(
                       n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell)
                   .by(ChangeRecallPolicy.ANONYMOUS));
-      case VolumeCommand.SetQuota c -> quotaRequestHandler.set(c);
+      case VolumeCommand.SetQuota c -> growth.setQuota(c, () -> quotaRequestHandler.set(c));
       case VolumeCommand.Vouch c
           when c.preallocates() && ClusterFeature.RESILIENCE.isEnabled(clusterProtocol) ->
           quotaRequestHandler.preallocate(c);

@@ -155,7 +155,10 @@ final class MetadataWriteBackHandler {
                                       new WriteBackBatchAck(
                                           t.upTo(),
                                           t.conflicts(),
-                                          allowsWriteBack(),
+                                          // A buffered mkdir stays in this partition.
+                                          allowsWriteBack()
+                                              && !(directories.isOverflowing()
+                                                  && !created.isEmpty()),
                                           t.refusedFrom(),
                                           t.isSetAside())));
                 })

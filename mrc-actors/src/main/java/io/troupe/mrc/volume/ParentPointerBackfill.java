@@ -17,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +37,7 @@ final class ParentPointerBackfill {
   private static final Backoff ROUND_BACKOFF = Backoff.ofMillis(200, 51_200);
 
   private final PartitionId partition;
-  private final int partitions;
+  private final IntSupplier partitions;
   private final NamespaceReader namespace;
   private final PartitionRuntimeServices context;
   private final Consumer<QueuedMetadataChange<?>> changes;
@@ -47,7 +48,7 @@ final class ParentPointerBackfill {
 
   ParentPointerBackfill(
       PartitionId partition,
-      int partitions,
+      IntSupplier partitions,
       NamespaceReader namespace,
       PartitionRuntimeServices context,
       Consumer<QueuedMetadataChange<?>> changes) {
@@ -162,7 +163,7 @@ final class ParentPointerBackfill {
   }
 
   private void tally(int source, DentryScanPage after, Runnable next) {
-    if (source == partitions || tallies.isEmpty()) {
+    if (source == partitions.getAsInt() || tallies.isEmpty()) {
       store(next);
       return;
     }

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -42,7 +43,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 final class PartitionSnapshotService {
   private final PartitionId partition;
-  private final int partitions;
+  private final IntSupplier partitions;
   private final MetadataKeyValueReader records;
   private final PartitionFreeze.Parts parts;
   private final PartitionRuntimeServices context;
@@ -53,7 +54,7 @@ final class PartitionSnapshotService {
 
   PartitionSnapshotService(
       PartitionId partition,
-      int partitions,
+      IntSupplier partitions,
       MetadataKeyValueReader records,
       PartitionFreeze.Parts parts,
       PartitionRuntimeServices context,
@@ -216,7 +217,7 @@ final class PartitionSnapshotService {
   private final class Services implements CoordinatorServices {
     @Override
     public int partitions() {
-      return partitions;
+      return partitions.getAsInt();
     }
 
     @Override

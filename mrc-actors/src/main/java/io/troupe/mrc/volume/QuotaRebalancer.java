@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
@@ -44,7 +45,7 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
   private record Waiter(Amount needed, Consumer<QuotaGrantReply.Verdict> answer) {}
 
   private final int self;
-  private final int partitions;
+  private final IntSupplier partitions;
   private final QuotaRecordReader records;
   private final OrphanQuotaTracker orphans;
   private final PartitionRuntimeServices context;
@@ -69,7 +70,7 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
    */
   QuotaRebalancer(
       PartitionId partition,
-      int partitions,
+      IntSupplier partitions,
       QuotaRecordReader records,
       OrphanQuotaTracker orphans,
       PartitionRuntimeServices context,
@@ -229,7 +230,7 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
                                     ? lent
                                     : new QuotaGrantReply(lent.total(), otherwise))));
     // Quota that a round has just collected must not be lent out again as surplus.
-    int surplusDivisor = nextRoundWaiters.containsKey(c.account()) ? 0 : 2 * partitions;
+    int surplusDivisor = nextRoundWaiters.containsKey(c.account()) ? 0 : 2 * partitions.getAsInt();
     commit(
         n -> n.loans().lend(c, surplusDivisor),
         failed,
@@ -263,7 +264,7 @@ final class QuotaRebalancer implements MetadataChangeBatcher.QuotaSource {
     private final Account account;
     private final List<Waiter> waiting;
     private final Map<Integer, QuotaReclaimReply> answers = new TreeMap<>();
-    private final int others = partitions - 1;
+    private final int others = partitions.getAsInt() - 1;
     private int replyCount;
 
     CollectionRound(Account account, List<Waiter> waiting) {

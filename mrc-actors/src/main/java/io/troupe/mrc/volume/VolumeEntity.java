@@ -1,6 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -105,7 +106,7 @@ public final class VolumeEntity {
   private final PartitionPurger partitionPurger;
   private final ReplyCacheSweeper replyCacheSweeper;
 
-  private final boolean hasOtherPartitions;
+  private final long spreadAbove;
 
   private final PartitionLeadership leadership;
   private final PartitionLease lease;
@@ -113,6 +114,7 @@ public final class VolumeEntity {
   /** The epoch in which the entity began to serve. */
   private final MasterEpoch epoch;
 
+  private boolean hasOtherPartitions;
   private boolean stopping;
 
   private VolumeEntity(
@@ -131,7 +133,8 @@ public final class VolumeEntity {
     this.leadership = leadership;
     this.lease = lease;
     this.epoch = leadership.epoch();
-    this.hasOtherPartitions = !directories.equals(DirectoryPlacement.WITH_PARENT);
+    this.hasOtherPartitions = directories.partitions() > 1 || directories.spreads(0);
+    this.spreadAbove = context.getSystem().settings().config().getLong("troupe.mrc.spread-above");
     LsmMetadataReader records = new LsmMetadataReader(store, partition);
     this.reaper =
         context.spawn(
@@ -176,8 +179,7 @@ public final class VolumeEntity {
   /**
    * Creates the entity of one partition on this node.
    *
-   * @param directories chooses the partition of a new directory; {@link
-   *     DirectoryPlacement#WITH_PARENT} if there is only one
+   * @param directories chooses the partition of a new directory
    * @param groupLeadership a new leadership of the partition's group
    */
   public static Behavior<VolumeCommand> create(
@@ -302,16 +304,20 @@ public final class VolumeEntity {
     applyDirView();
     reaper.tell(new DeletedFileReaper.Begin());
     timers.startTimerWithFixedDelay(new ExpireOutcomes(), Duration.ZERO, OUTCOME_SWEEP_INTERVAL);
-    if (hasOtherPartitions) {
-      timers.startTimerWithFixedDelay(
-          new CheckTransactions(), Duration.ZERO, TRANSACTION_CHECK_INTERVAL);
-    }
+    scheduleTransactionChecks(timers);
     if (server.namespace().isInitialized()) {
       timers.startSingleTimer(new GraceOver(), settings.reopenGrace());
     } else {
       graceOver(); // A new volume has no open files.
     }
-    return serving();
+    return serving(timers);
+  }
+
+  private void scheduleTransactionChecks(TimerScheduler<VolumeCommand> timers) {
+    if (hasOtherPartitions && !timers.isTimerActive(new CheckTransactions())) {
+      timers.startTimerWithFixedDelay(
+          new CheckTransactions(), Duration.ZERO, TRANSACTION_CHECK_INTERVAL);
+    }
   }
 
   private static void refuse(PartitionId partition, VolumeCommand command) {
@@ -333,20 +339,25 @@ public final class VolumeEntity {
 
   // ---- serving
 
-  private Behavior<VolumeCommand> serving() {
+  private Behavior<VolumeCommand> serving(TimerScheduler<VolumeCommand> timers) {
     return Behaviors.receive(VolumeCommand.class)
-        .onAnyMessage(this::receive)
+        .onAnyMessage(command -> receive(command, timers))
         .onSignal(Terminated.class, this::committerEnded)
         .onSignal(PostStop.class, signal -> stopped())
         .build();
   }
 
-  private Behavior<VolumeCommand> receive(VolumeCommand command) {
+  private Behavior<VolumeCommand> receive(
+      VolumeCommand command, TimerScheduler<VolumeCommand> timers) {
     if (!leadership.isCurrent()) {
       refuse(partition, command);
       return leadershipLost();
     }
     switch (command) {
+      case Renew r -> {
+        handleLocal(r);
+        scheduleTransactionChecks(timers);
+      }
       case ControlCommand u -> handleLocal(u);
       case VolumeCommand.Destroy c when !leadership.mayRead() -> refuse(partition, c);
       case VolumeCommand.Destroy c ->
@@ -414,7 +425,15 @@ public final class VolumeEntity {
 
   private void applyDirView() {
     ClusterView view = ClusterViewCache.get(context.getSystem()).view();
-    view.volume(partition.volume()).ifPresent(v -> server.applyPolicy(v.policy(), view.protocol()));
+    view.volume(partition.volume())
+        .ifPresent(
+            v -> {
+              server.applyPolicy(v.policy(), view.protocol());
+              hasOtherPartitions |= v.partitions().size() > 1;
+              if (v.state() == VolumeRecord.State.ACTIVE) {
+                server.applyPartitions(v.partitions().size(), v.policy(), spreadAbove);
+              }
+            });
   }
 
   /** Stops once no request is pending. Clients report their open files to the next Volume. */

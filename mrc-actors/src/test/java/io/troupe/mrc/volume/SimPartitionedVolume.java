@@ -87,6 +87,11 @@ final class SimPartitionedVolume {
     upgrade();
   }
 
+  /** Tells all partitions of the added ones. A restarted partition has the initial view again. */
+  void publishView(long spreadAbove) {
+    nodes.forEach(node -> node.process.server.applyPartitions(nodes.size(), policy, spreadAbove));
+  }
+
   void runFor(long millis) {
     long end = now() + millis;
     after(millis, () -> {});
@@ -207,7 +212,9 @@ final class SimPartitionedVolume {
     Node(int number) {
       id = new PartitionId(VOLUME, number);
       process = new MrcProcess(this);
-      process.server.handle(new VolumeCommand.Initialize(POLICY, process.ignoreRef()));
+      if (number < placement.partitions()) {
+        process.server.handle(new VolumeCommand.Initialize(POLICY, process.ignoreRef()));
+      }
     }
 
     NamespaceReader namespace() {

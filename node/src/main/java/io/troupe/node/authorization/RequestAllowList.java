@@ -59,6 +59,7 @@ final class RequestAllowList {
           VolumeCommand.Enclose _,
           VolumeCommand.CountLinks _,
           VolumeCommand.ListLostAndFound _,
+          VolumeCommand.CountPartitions _,
           VolumeCommand.FindName _,
           VolumeCommand.OpenFiles _,
           VolumeCommand.ListClients _,
@@ -168,6 +169,7 @@ final class RequestAllowList {
           DirServiceCommand.GetPolicies _,
           DirServiceCommand.ChangePolicy _,
           DirServiceCommand.ChangeSites _,
+          DirServiceCommand.AddPartitions _,
           DirServiceCommand.ChangeKeepers _,
           DirServiceCommand.MakeSets _ ->
           RequiredPrivilege.UNLIMITED_GUEST;

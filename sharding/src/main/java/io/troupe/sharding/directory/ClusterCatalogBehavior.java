@@ -217,6 +217,13 @@ final class ClusterCatalogBehavior
             DirServiceCommand.ChangePolicy.class,
             (state, c) ->
                 persistAndReply(core.volumes.changePolicy(state, c, time.instant()), c.replyTo()))
+        .onCommand(
+            DirServiceCommand.AddPartitions.class,
+            (state, c) ->
+                persistAndReply(
+                    AddedPartitionPlanner.plan(
+                        state, c, core.liveness.confirmedOnline(state, Role.MRC, time.instant())),
+                    c.replyTo()))
         .onCommand(DirServiceCommand.ChangePartition.class, this::change)
         .onCommand(DirServiceCommand.ReportPartitions.class, this::onMasterReport)
         .onCommand(

@@ -122,6 +122,8 @@ public final class DirServiceEntity {
       case DirServiceCommand.ChangePolicy c ->
           c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.GetSites c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
+      case DirServiceCommand.AddPartitions c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ChangeSites c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, reason));
       case DirServiceCommand.ReportPartitions c -> {}
       case DirServiceCommand.Heartbeat c -> {}

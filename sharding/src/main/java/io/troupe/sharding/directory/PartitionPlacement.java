@@ -21,7 +21,7 @@ final class PartitionPlacement {
   static final int MAX_METADATA_REPLICAS = 7;
 
   /** Limited because each replicated partition is a group, and each statfs asks all partitions. */
-  private static final int MAX_PARTITIONS = 64;
+  static final int MAX_PARTITIONS = 64;
 
   private PartitionPlacement() {}
 

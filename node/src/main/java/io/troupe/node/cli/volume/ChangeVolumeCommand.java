@@ -10,6 +10,9 @@ import io.troupe.gateway.snapshot.SnapshotDirectorySetting;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.cli.output.Pluralizer;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +33,9 @@ import picocli.CommandLine.Spec;
     description = "Change a volume's settings. The volume can stay in use.",
     mixinStandardHelpOptions = true)
 public final class ChangeVolumeCommand implements Callable<Integer> {
+  private static final Duration PARTITION_TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration POLL = Duration.ofMillis(250);
+
   @ParentCommand private CommonOptions.@Nullable Provider parent;
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
 
@@ -58,6 +64,13 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
           "name under which each directory shows its snapshots, starting with a dot (default: .snapshots), or off to hide them")
   private @Nullable String snapshotDirectory;
 
+  @Option(
+      names = "--partitions",
+      paramLabel = "N",
+      description =
+          "add metadata partitions until the volume has N, at most 64; only new directories use them")
+  private @Nullable Integer partitions;
+
   @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -71,12 +84,13 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     if (durability == null
         && audit == null
+        && partitions == null
         && snapshotDirectory == null
         && policies.given().isEmpty()
         && policies.sites().isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          "nothing to change: specify --durability, --audit, --snapshot-dir, --sites, --placement, --replica-selection or --authorization");
+          "nothing to change: specify --durability, --audit, --snapshot-dir, --partitions, --sites, --placement, --replica-selection or --authorization");
     }
     if (snapshotDirectory != null) {
       changeSnapshotDirectory(snapshotDirectory);
@@ -105,6 +119,9 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
             kind == PolicyKind.PLACEMENT
                 ? "; existing files stay where they are until you run troupe replicas set -r on them"
                 : "");
+      }
+      if (partitions != null) {
+        addPartitions(troupe, partitions);
       }
       MetadataDurability wanted = durability;
       if (wanted != null) {
@@ -141,5 +158,20 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
     Thread.sleep(SnapshotDirectorySetting.VALIDITY);
     System.out.printf(
         "volume %s %s%n", name, isOff ? "hides its snapshots" : "shows its snapshots in " + option);
+  }
+
+  private void addPartitions(CliConnection troupe, int total) throws InterruptedException {
+    long start = System.nanoTime();
+    while (troupe.awaitWithRetry(() -> troupe.admin().addPartitions(name, total)) < total) {
+      if (System.nanoTime() - start > PARTITION_TIMEOUT.toNanos()) {
+        throw new CommandFailedException(
+            "the new partitions are not ready yet, and the cluster keeps trying; see troupe partition list "
+                + name);
+      }
+      Thread.sleep(POLL);
+    }
+    System.out.printf(
+        "volume %s has %s; existing directories stay where they are%n",
+        name, Pluralizer.count(total, "metadata partition"));
   }
 }

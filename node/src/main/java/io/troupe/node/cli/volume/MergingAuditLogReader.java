@@ -5,6 +5,7 @@ import io.troupe.actors.audit.AuditPage;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.output.CommandFailedException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Merges the audit logs of a volume's partitions in time order. */
 final class MergingAuditLogReader {
@@ -27,9 +27,9 @@ final class MergingAuditLogReader {
   private final LongConsumer onDropped;
 
   /** The number of the next entry of each partition. */
-  private final long[] next;
+  private long[] next = new long[0];
 
-  private final List<Deque<AuditEntry>> fetched;
+  private final List<Deque<AuditEntry>> fetched = new ArrayList<>();
   private final BitSet ended = new BitSet();
 
   /**
@@ -40,9 +40,16 @@ final class MergingAuditLogReader {
   MergingAuditLogReader(int partitions, PageSource pageSource, LongConsumer onDropped) {
     this.pageSource = pageSource;
     this.onDropped = onDropped;
-    this.next = new long[partitions];
-    this.fetched = Stream.<Deque<AuditEntry>>generate(ArrayDeque::new).limit(partitions).toList();
-    Arrays.fill(next, 1);
+    extendTo(partitions);
+  }
+
+  /** Includes added partitions, from their oldest entries on. */
+  void extendTo(int partitions) {
+    while (next.length < partitions) {
+      next = Arrays.copyOf(next, next.length + 1);
+      next[next.length - 1] = 1;
+      fetched.add(new ArrayDeque<>());
+    }
   }
 
   /** Returns the position after the last entry returned. */
@@ -53,12 +60,13 @@ final class MergingAuditLogReader {
   /** Moves to a cursor. Must be called before the first read. */
   void seek(String cursor) {
     String[] parts = cursor.split("\\.", -1);
-    if (parts.length != next.length
+    if (parts.length > next.length
         || !Arrays.stream(parts).allMatch(part -> part.matches("[0-9]{1,18}"))) {
       throw new CommandFailedException(
           cursor + " is not a cursor of this volume; --json prints a cursor with each entry");
     }
-    Arrays.setAll(next, partition -> Long.parseLong(parts[partition]));
+    Arrays.setAll(
+        next, partition -> partition < parts.length ? Long.parseLong(parts[partition]) : 1);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.troupe.node.cli.volume;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileNameTextEncoding;
@@ -19,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -88,6 +90,7 @@ public final class PrintAuditLogCommand implements Callable<Integer> {
                       lost));
       Optional.ofNullable(since).ifPresent(reader::seek);
       show(
+          troupe,
           reader,
           new AuditPathResolver(
               numbers ? inode -> Optional.empty() : AuditPathResolver.byTreeWalk(fs)));
@@ -95,8 +98,9 @@ public final class PrintAuditLogCommand implements Callable<Integer> {
     return 0;
   }
 
-  private void show(MergingAuditLogReader reader, AuditPathResolver paths)
+  private void show(CliConnection troupe, MergingAuditLogReader reader, AuditPathResolver paths)
       throws InterruptedException {
+    CompletableFuture<ClusterView> view = CompletableFuture.completedFuture(ClusterView.EMPTY);
     while (!System.out.checkError()) {
       Optional<AuditEntry> entry = reader.next();
       if (entry.isPresent()) {
@@ -104,6 +108,13 @@ public final class PrintAuditLogCommand implements Callable<Integer> {
         paths.trackNames(entry.get());
       } else if (follows) {
         Thread.sleep(POLL);
+        if (view.isDone()) { // an unavailable DIR must not stop the log
+          view.exceptionally(e -> ClusterView.EMPTY)
+              .join()
+              .volume(volume)
+              .ifPresent(v -> reader.extendTo(v.partitions().size()));
+          view = troupe.client().clusterView().toCompletableFuture();
+        }
       } else {
         return;
       }
