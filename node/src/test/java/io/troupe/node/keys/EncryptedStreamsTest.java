@@ -28,9 +28,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.agrona.CloseHelper;
@@ -59,7 +61,9 @@ final class EncryptedStreamsTest {
 
   private static ObjectStreamSettings settings(TlsContext tlsContext) {
     Config all = ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty());
-    return ObjectStreamSettings.of(all.getConfig("troupe.stream"), tlsContext);
+    return ObjectStreamSettings.of(
+        ConfigFactory.parseString("keep-idle = 1h").withFallback(all.getConfig("troupe.stream")),
+        tlsContext);
   }
 
   private ObjectStreamClient client(TlsContext tlsContext) {
@@ -90,7 +94,8 @@ final class EncryptedStreamsTest {
   /** Relays datagrams until the socket is closed. */
   private void relay(DatagramSocket socket, SocketAddress osd) {
     byte[] bytes = new byte[1 << 16];
-    SocketAddress client = osd;
+    // A client has two sockets while it resizes its streams. Each ignores the other's datagrams.
+    Set<SocketAddress> clients = new HashSet<>();
     while (!socket.isClosed()) {
       try {
         DatagramPacket p = new DatagramPacket(bytes, bytes.length);
@@ -99,17 +104,21 @@ final class EncryptedStreamsTest {
           continue; // a port probe, which comes from another socket of the client
         }
         boolean isAnswer = p.getSocketAddress().equals(osd);
-        client = isAnswer ? client : p.getSocketAddress();
+        if (!isAnswer) {
+          clients.add(p.getSocketAddress());
+        }
         if (new String(bytes, 0, p.getLength(), StandardCharsets.ISO_8859_1).contains(TEXT)) {
           sawPlaintext = true;
         }
         if (p.getLength() > 1200 && corruptNext.getAndSet(false)) {
           bytes[1000] ^= 1;
         }
-        p.setSocketAddress(isAnswer ? client : osd);
-        socket.send(p);
+        for (SocketAddress to : isAnswer ? clients : Set.of(osd)) {
+          p.setSocketAddress(to);
+          socket.send(p);
+        }
       } catch (IOException e) {
-        client = osd;
+        clients.clear();
       }
     }
   }
@@ -169,6 +178,17 @@ final class EncryptedStreamsTest {
     ObjectStreamClient client = client(KEYS.security(SecurityMode.TLS));
     byte[] read = new byte[1 << 20];
     TestConditionPoller.holds("written", LIMIT, () -> writes(client, osd, 1, read.length));
+    TestConditionPoller.holds(
+        "the streams have grown",
+        LIMIT,
+        () -> {
+          // Reads of an absent object count as bulk traffic, however slowly this JVM encrypts.
+          IntStream.range(0, 16)
+              .forEach(_ -> transfers(client, osd, ObjectRequest.Kind.READ, 2, read));
+          long start = server.sendCalls();
+          return transfers(client, osd, ObjectRequest.Kind.READ, 1, read)
+              && server.sendCalls() - start <= 25;
+        });
     long before = server.sendCalls();
 
     for (int i = 0; i < 20; i++) {

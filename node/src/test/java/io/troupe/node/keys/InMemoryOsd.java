@@ -1,6 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
@@ -32,6 +33,8 @@ final class InMemoryOsd implements ObjectStreamServer.RequestHandler {
     if (request.kind() == ObjectRequest.Kind.WRITE) {
       stored.put(request.object(), payload.toArray(ValueLayout.JAVA_BYTE));
       responder.ok(MemorySegment.NULL, 1);
+    } else if (!stored.containsKey(request.object())) {
+      responder.failed(Errno.ENOENT, "no such object");
     } else {
       responder.ok(MemorySegment.ofArray(Objects.requireNonNull(stored.get(request.object()))), 1);
     }

@@ -20,7 +20,9 @@ import java.net.InetAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
@@ -153,7 +155,8 @@ final class StreamsBehindNatTest {
 
   private static void relay(DatagramSocket socket, SocketAddress osd, IntPredicate passes) {
     byte[] bytes = new byte[1 << 16];
-    SocketAddress client = osd;
+    // A client has two sockets while it resizes its streams. Each ignores the other's datagrams.
+    Set<SocketAddress> clients = new HashSet<>();
     try {
       while (true) {
         DatagramPacket packet = new DatagramPacket(bytes, bytes.length);
@@ -162,10 +165,14 @@ final class StreamsBehindNatTest {
           continue; // a port probe, which comes from another socket of the client
         }
         boolean incoming = packet.getSocketAddress().equals(osd);
-        client = incoming ? client : packet.getSocketAddress();
+        if (!incoming) {
+          clients.add(packet.getSocketAddress());
+        }
         if (passes.test(bytes[TYPE_FIELD_OFFSET])) {
-          packet.setSocketAddress(incoming ? client : osd);
-          socket.send(packet);
+          for (SocketAddress to : incoming ? clients : Set.of(osd)) {
+            packet.setSocketAddress(to);
+            socket.send(packet);
+          }
         }
       }
     } catch (IOException e) {
