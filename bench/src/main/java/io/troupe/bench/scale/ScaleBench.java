@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
 /** {@code bench scale}. Each scenario returns named figures, which {@code floors.tsv} can bound. */
 @Command(
     name = "scale",
+    subcommands = FailoverBench.class,
     description =
         "Runs the real planner and file placement on simulated disks and a simulated clock.",
     mixinStandardHelpOptions = true)
