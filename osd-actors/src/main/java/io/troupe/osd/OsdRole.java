@@ -319,6 +319,7 @@ public final class OsdRole implements AutoCloseable {
     balancing.get().start();
     migrationClient.slowDown(balancing.get()::yields, settings.healSharePercent());
     startCache(entities, streams);
+    new RemovedVolumeSweeper(system, entities, this::servedStore).start(disk);
     system.systemActorOf(
         // One set with unreadable records must not stop the others.
         Behaviors.supervise(
