@@ -54,6 +54,7 @@ public final class ScaleBench implements Callable<Integer> {
     figures.putAll(print("metadata on a disk with 20 ms delay", ColdStatScenario.measure()));
     if (!isSmall) {
       figures.putAll(print("servers with 12 disks of 20 TB", LargeClusterScenario.measure()));
+      figures.putAll(print("a new server, and unreplicated files", FileBalanceScenario.measure()));
     }
     figures.putAll(print("the replies of a DIR with many sets", ManySetsScenario.measure()));
     if (json != null) {
