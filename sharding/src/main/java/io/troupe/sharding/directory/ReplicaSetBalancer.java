@@ -2,6 +2,7 @@ package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.ReplicaSetBound;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,12 +25,17 @@ final class ReplicaSetBalancer {
   /** A smaller difference in fill is left to the placement of new files. */
   private static final double MIN_FILL_GAP = 0.02;
 
+  /** Above this fill, an OSD has no space for a full set. */
+  private static final double CROWDED_FILL = 1 - 1.0 / ReplicaSetBound.SETS_PER_DISK;
+
   /** Why a replica may move, the most urgent first. */
   private enum Reason {
     /** Its OSD is draining or has lost a required label. */
     LEAVES,
     WRONG_SITE,
     BREAKS_HOST_RULE,
+    /** Its OSD is nearly full, and a degraded set may need the space. */
+    MAKES_ROOM,
     SHARES_DOMAIN,
     BALANCE
   }
@@ -71,7 +77,9 @@ final class ReplicaSetBalancer {
   List<ReplicaSet> plan(List<ReplicaSet> sets, boolean balances) {
 
     List<Replica> replicas = new ArrayList<>();
-    sets.forEach(set -> addMovable(set, balances, replicas));
+    boolean isAnyDegraded =
+        sets.stream().anyMatch(set -> loads.of(set.replicas()).size() < set.replicas().size());
+    sets.forEach(set -> addMovable(set, balances, isAnyDegraded, replicas));
     replicas.sort(
         Comparator.comparing(Replica::reason)
             .thenComparingDouble(r -> -r.fill())
@@ -103,7 +111,8 @@ final class ReplicaSetBalancer {
     return List.copyOf(moved.values());
   }
 
-  private void addMovable(ReplicaSet set, boolean balances, List<Replica> replicas) {
+  private void addMovable(
+      ReplicaSet set, boolean balances, boolean isAnyDegraded, List<Replica> replicas) {
     List<NodeId> members = set.keepers().members();
     if (!set.keepers().isSettled() || loads.of(members).size() < members.size()) {
       return; // do not move a degraded or changing set
@@ -122,6 +131,8 @@ final class ReplicaSetBalancer {
         reason = Reason.WRONG_SITE;
       } else if (overloaded.contains(osd.host)) {
         reason = Reason.BREAKS_HOST_RULE;
+      } else if (isAnyDegraded && osd.fill(0) > CROWDED_FILL) {
+        reason = Reason.MAKES_ROOM;
       } else {
         reason = shares ? Reason.SHARES_DOMAIN : Reason.BALANCE;
       }
@@ -211,7 +222,7 @@ final class ReplicaSetBalancer {
             .compare(to, replica.osd());
     return compared < 0
         || (compared == 0
-            && replica.reason() == Reason.BALANCE
+            && (replica.reason() == Reason.BALANCE || replica.reason() == Reason.MAKES_ROOM)
             && evensOut(replica, to.fill(replica.weightBytes() / 2.0), density(to, 0.5)));
   }
 
