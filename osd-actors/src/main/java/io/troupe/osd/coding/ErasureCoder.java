@@ -165,6 +165,21 @@ public final class ErasureCoder {
     return job.isPresent();
   }
 
+  /**
+   * Replaces a step while other sets code. Writers keep waiting for the space that the job will
+   * free.
+   */
+  public void postponeJob(long now) {
+    if (job.filter(EncodeJob.class::isInstance).isPresent()) {
+      codedAtMillis = now;
+    }
+    publishFreeingSpace(now);
+  }
+
+  private void publishFreeingSpace(long now) {
+    disk.setFreeingSpace(isShortOfSpace && Math.abs(now - codedAtMillis) < FREEING_MILLIS);
+  }
+
   /** Whether the coder keeps the buffers of a job for the next one. */
   public boolean hasBuffers() {
     return !buffers.isEmpty();
@@ -197,7 +212,7 @@ public final class ErasureCoder {
   public Step step(long now) throws IOException {
     long elapsedMillis = now - nowMillis;
     nowMillis = now;
-    disk.setFreeingSpace(isShortOfSpace && Math.abs(now - codedAtMillis) < FREEING_MILLIS);
+    publishFreeingSpace(now);
     if (job.isPresent()) {
       backlog.onInterrupted(elapsedMillis);
       return advance(job.get());

@@ -94,6 +94,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   /** Runs tasks that may wait for disks or other members. */
   private final Executor blocking;
 
+  private final Executor transitions = new SetTransitionExecutor();
+
   private final BackgroundDataScrubber scrubber;
   private final ReadLoadBalancer sharing;
   private final VolumeReplicaSelector selector;
@@ -333,7 +335,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   @Override
   public void mastershipChanged(PartitionId id) {
     int set = ReplicaSet.ofLog(id);
-    blocking.execute(() -> locked(set, () -> serveIfMaster(set)));
+    transitions.execute(() -> locked(set, () -> serveIfMaster(set)));
   }
 
   /**
@@ -349,7 +351,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       }
     } else {
       CompletableFuture.delayedExecutor(
-              LOCK_RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, blocking)
+              LOCK_RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS, transitions)
           .execute(() -> locked(set, work));
     }
   }
@@ -377,7 +379,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     if (before != null) {
       served.remove(set);
       before.leadership().end();
-      blocking.execute(before::close);
+      transitions.execute(before::close);
     }
     serve(set, group);
   }
@@ -419,7 +421,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   @Override
   public void moveMaster(PartitionId id, ReplicationGroupHandle group, NodeId to) {
     int set = ReplicaSet.ofLog(id);
-    blocking.execute(() -> locked(set, () -> handOver(set, group, to)));
+    transitions.execute(() -> locked(set, () -> handOver(set, group, to)));
   }
 
   private void handOver(int set, ReplicationGroupHandle group, NodeId to) {
@@ -439,9 +441,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       before.close(Optional.of(to));
     } finally {
       Runnable resume = () -> locked(set, () -> cancelHandOver(set, before));
-      group.moveTo(to, () -> blocking.execute(resume));
+      group.moveTo(to, () -> transitions.execute(resume));
       CompletableFuture.delayedExecutor(
-              HANDOVER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, blocking)
+              HANDOVER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS, transitions)
           .execute(resume);
     }
   }
@@ -489,7 +491,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
                   256),
               (file, message) -> entities.tellHere(OsdId.ofSet(set), file, message),
               why -> failed(set, why),
-              () -> blocking.execute(() -> locked(set, () -> closeIfDeposed(set))),
+              () -> transitions.execute(() -> locked(set, () -> closeIfDeposed(set))),
               scrubber,
               new SetCoder.Environment(
                   settings,
@@ -521,7 +523,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
     ReplicaSetMaster before = served.remove(set);
     if (before != null) {
       before.leadership().end();
-      blocking.execute(before::close);
+      transitions.execute(before::close);
     }
     members.leave(set);
   }

@@ -114,6 +114,7 @@ final class SetCoder {
     }
     WorkSlots slots = environment.shared().coding;
     if (started.hasJob() && !slots.tryAcquire(slotOwner, System.nanoTime())) {
+      started.postponeJob(System.currentTimeMillis());
       return WorkSlots.RETRY;
     }
     Duration pause = step(started, leadership);

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * In-memory records whose commits complete in order, under the test's control. A power loss keeps a
  * random prefix of the pending and unsynced commits. A process crash keeps all completed ones.
  */
-final class SimIndexRecordStore implements ObjectIndexRecordStore {
+public final class SimIndexRecordStore implements ObjectIndexRecordStore {
   static final List<String> INDICES =
       List.of("osd.object", "osd.inline", "osd.file", "osd.cut", "osd.deleted");
 
@@ -72,7 +72,7 @@ final class SimIndexRecordStore implements ObjectIndexRecordStore {
   private long mostBytes = 4 << 20;
   private BooleanSupplier isWithoutPower = () -> false;
 
-  SimIndexRecordStore() {
+  public SimIndexRecordStore() {
     this(new HashMap<>());
   }
 

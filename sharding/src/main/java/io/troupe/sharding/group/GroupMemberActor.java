@@ -50,8 +50,17 @@ final class GroupMemberActor {
   /** How often a learner announces itself. */
   private static final Duration ANNOUNCE_INTERVAL = Duration.ofSeconds(1);
 
+  /**
+   * Limits a node to about ten probes for masters a second. They share a connection with the lease
+   * messages, and would delay those when all groups elect at once.
+   */
+  private static final Duration PROBE_PAUSE_PER_GROUP = Duration.ofMillis(200);
+
   /** The services that a member needs from its node. */
   interface NodeContext {
+    /** The number of groups that the node is a member of. */
+    int groupCount();
+
     void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message);
 
     /** Announces this member as a learner. */
@@ -320,6 +329,7 @@ final class GroupMemberActor {
     lease.setDistance(distance);
     a.member().setDelayAllowance(distance.allowance().toNanos());
     a.member().limitLog(group.maxLogBytes());
+    a.member().setProbePause(nodeContext.groupCount() * PROBE_PAUSE_PER_GROUP.toNanos());
     a.member().tick();
     if (group.isWitness(a.self()) && lease.mastership().isValid(Instant.now())) {
       stepDown(a); // it won the lease before it knew its role

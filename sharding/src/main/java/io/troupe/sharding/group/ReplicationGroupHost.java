@@ -307,6 +307,11 @@ public final class ReplicationGroupHost {
       ActorRef<ReplicationGroupHostMessage> me = context.getSelf();
       return new GroupMemberActor.NodeContext() {
         @Override
+        public int groupCount() {
+          return progress.size();
+        }
+
+        @Override
         public void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {
           routes.sendEnvelope(
               ReplicationGroupSpec.node(to),

@@ -11,17 +11,12 @@ import java.util.TreeMap;
  */
 final class LogEntryCache {
 
-  private long maxBytes;
+  private final long maxBytes;
   private final TreeMap<Long, ReplicatedLogEntry> entries = new TreeMap<>();
   private long bytes;
 
   LogEntryCache(long maxBytes) {
     this.maxBytes = maxBytes;
-  }
-
-  /** Takes effect with the next {@link #trim}. */
-  void resize(long newMaxBytes) {
-    maxBytes = newMaxBytes;
   }
 
   /** Adds the next entry. */
@@ -43,7 +38,12 @@ final class LogEntryCache {
 
   /** Evicts the oldest entries down to the size limit, but none at or after the given index. */
   void trim(long pendingFrom) {
-    while (bytes > maxBytes && entries.firstKey() < pendingFrom) {
+    trimTo(maxBytes, pendingFrom);
+  }
+
+  /** As {@link #trim}, with another limit for this one time. */
+  void trimTo(long limitBytes, long keepFrom) {
+    while (bytes > limitBytes && entries.firstKey() < keepFrom) {
       evict(entries.firstKey());
     }
   }

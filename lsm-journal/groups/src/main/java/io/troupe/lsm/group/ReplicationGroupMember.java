@@ -215,6 +215,11 @@ public final class ReplicationGroupMember implements AutoCloseable {
     core.setDelayAllowance(nanos);
   }
 
+  /** See {@link ReplicatedLog#setProbePause}. */
+  public void setProbePause(long nanos) {
+    core.setProbePause(nanos);
+  }
+
   /** Reports that this member holds the group's lease and should become master. */
   public void leaseGained() {
     leaseHeld = true;
@@ -561,12 +566,11 @@ public final class ReplicationGroupMember implements AutoCloseable {
 
   /**
    * Keeps less of the log than the settings allow: on disk from the next entry on, and an eighth of
-   * that in memory.
+   * that in memory now. Unapplied entries stay cached, or their commit would wait for a disk read.
    */
   public void limitLog(long bytes) {
     trim.limitBytes(Math.min(bytes, settings.limits().bytes()));
-    logEntryCache.resize(Math.min(bytes / 8, settings.cacheBytes()));
-    logEntryCache.trim(persist.pendingFrom());
+    logEntryCache.trimTo(bytes / 8, Math.min(persist.pendingFrom(), applied() + 1));
   }
 
   private void persisted(long ticket) {

@@ -1,6 +1,8 @@
 package io.troupe.lsm.replicated;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +58,10 @@ public final class ReplicatedLog {
   private long seenEpoch;
   private long recoverAt = Long.MIN_VALUE;
   private long nextProbeAt = Long.MIN_VALUE;
+  private long probePauseNanos;
+
+  /** When each voter last answered that it knows no master. */
+  private final Map<GroupMemberId, Long> noMasterAt = new HashMap<>();
 
   /**
    * A lagging member passes the lease on, but once in this many times it catches up instead. The
@@ -89,6 +95,14 @@ public final class ReplicatedLog {
           "the delay allowance must not be negative: " + nanos + " ns");
     }
     state.setDelayAllowance(nanos);
+  }
+
+  /**
+   * Sets how long a voter that knows no master is not probed again. That delays no election,
+   * because a new master contacts all voters.
+   */
+  public void setProbePause(long nanos) {
+    probePauseNanos = nanos;
   }
 
   /**
@@ -311,6 +325,7 @@ public final class ReplicatedLog {
         }
       }
       case LogReplicationMessage.NoMaster answer -> {
+        noMasterAt.put(from, now);
         if (preVoteRound != null) {
           seenEpoch = Math.max(seenEpoch, answer.promised());
           preVoteRound.onNoMaster(from, answer);
@@ -367,7 +382,7 @@ public final class ReplicatedLog {
       startPreVote(now);
     } else if (follower.master() == null && now >= nextProbeAt) {
       nextProbeAt = now + state.timeoutNanos() / 2;
-      probeForMaster();
+      probeForMaster(now);
     }
   }
 
@@ -410,9 +425,10 @@ public final class ReplicatedLog {
    * Asks the voters for the master. An idle master is silent, so a restarted member would not learn
    * what it missed.
    */
-  private void probeForMaster() {
+  private void probeForMaster(long now) {
+    noMasterAt.values().removeIf(at -> now - at >= probePauseNanos);
     for (GroupMemberId voter : membership().voters()) {
-      if (!voter.equals(state.self)) {
+      if (!voter.equals(state.self) && !noMasterAt.containsKey(voter)) {
         state.send(voter, new LogReplicationMessage.AskMaster(state.promised()));
       }
     }
