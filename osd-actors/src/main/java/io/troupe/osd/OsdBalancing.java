@@ -19,6 +19,7 @@ import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.time.Deadline;
 import io.troupe.osd.migration.FileBalancer;
 import io.troupe.osd.migration.OsdToMrcClient;
+import io.troupe.osd.migration.SetShrinkPlanner;
 import io.troupe.osd.replica.ObjectStoreWithLeadership;
 import io.troupe.osd.replicaset.ReplicaSetHost;
 import io.troupe.osd.store.DiskActivityMonitor;
@@ -53,6 +54,9 @@ final class OsdBalancing implements FileBalancer.Environment {
   /** The time in which the view comes to show the last move of a round. */
   private static final Duration REPORT_DELAY = Duration.ofSeconds(3);
 
+  /** If false, only degraded sets shrink. */
+  private final boolean isEnabled;
+
   private final OsdToMrcClient mrcs;
   private final ClusterViewCache cluster;
   private final PlacementEvaluator placement;
@@ -69,7 +73,9 @@ final class OsdBalancing implements FileBalancer.Environment {
       ObjectStreamClient streams,
       ObjectStore ownStore,
       ReplicaSetHost sets,
-      LongSupplier clientRequests) {
+      LongSupplier clientRequests,
+      boolean isEnabled) {
+    this.isEnabled = isEnabled;
     this.mrcs = mrcs;
     this.cluster = mrcs.dirViewCache();
     this.placement = placement;
@@ -121,9 +127,10 @@ final class OsdBalancing implements FileBalancer.Environment {
   public List<FileBalancer.ServedStore> stores() {
     return Stream.concat(
             view().setsOf(cluster.self()).stream()
+                .filter(set -> isEnabled || SetShrinkPlanner.isDegraded(view(), set))
                 .flatMap(set -> sets.servedStore(set.number()).stream())
                 .map(ObjectStoreWithLeadership::files),
-            Stream.of(ownStore))
+            isEnabled ? Stream.of(ownStore) : Stream.<ObjectStore>empty())
         .map(
             s -> new FileBalancer.ServedStore(s.osd(), s.allocations().bytes(), IndexedFiles.in(s)))
         .toList();

@@ -293,6 +293,8 @@ public final class OsdRole implements AutoCloseable {
     }
     osdDrainer = drainer;
     damaged.connect(mrcs);
+    boolean balances =
+        !system.settings().config().getDuration("troupe.directory.balance-interval").isZero();
     ReplicaSetHost all =
         new ReplicaSetHost(
             objects.resolve("sets"),
@@ -307,7 +309,8 @@ public final class OsdRole implements AutoCloseable {
             readBalancer,
             VolumeReplicaSelector.of(system),
             PlacementEvaluator.get(system),
-            healingPace());
+            healingPace(),
+            balances);
     if (!store.hasIndexLoss() && LsmStores.get(system).store().losses("").isEmpty()) {
       all.deleteOrphanedReplicas();
     }
@@ -315,7 +318,13 @@ public final class OsdRole implements AutoCloseable {
     balancing =
         Optional.of(
             new OsdBalancing(
-                mrcs, PlacementEvaluator.get(system), client, store, all, clientRequests::sum));
+                mrcs,
+                PlacementEvaluator.get(system),
+                client,
+                store,
+                all,
+                clientRequests::sum,
+                balances));
     balancing.get().start();
     migrationClient.slowDown(balancing.get()::yields, settings.healSharePercent());
     startCache(entities, streams);

@@ -149,12 +149,25 @@ public final class DiskBalance {
     return usableDisks(view).stream().filter(disk -> !busy.contains(disk.osd())).toList();
   }
 
-  /** Returns the present and future members of the sets that are being repaired or moved. */
+  /**
+   * Returns the present and future members of the sets that are being repaired or moved. A backfill
+   * to a full or offline OSD does not count, as it may never end unless files move.
+   */
   public static Set<NodeId> backfillingOsds(ClusterView view) {
     return view.setsWithQuorum().stream()
-        .filter(set -> !set.keepers().isSettled())
+        .filter(set -> !set.keepers().isSettled() && canProceed(view, set))
         .flatMap(set -> set.keepers().keepers().stream())
         .collect(Collectors.toSet());
+  }
+
+  private static boolean canProceed(ClusterView view, ReplicaSet set) {
+    return set.replicas().stream()
+        .filter(osd -> !set.keepers().members().contains(osd))
+        .allMatch(
+            osd ->
+                view.service(osd)
+                    .filter(s -> s.online() && s.record().freeBytes() > 0)
+                    .isPresent());
   }
 
   /** Returns the fill that all of these disks would have in perfect balance. */

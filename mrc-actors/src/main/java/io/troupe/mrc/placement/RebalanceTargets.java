@@ -29,7 +29,8 @@ public final class RebalanceTargets {
 
   /**
    * Returns the healthy sets that protect data as well as the source, and that the file would
-   * neither make oversized nor leave short of space.
+   * neither make oversized nor leave short of space. A file above the bound makes any set large, so
+   * it moves only to be apart from much other data.
    *
    * @param candidates those of the source's placement policy
    */
@@ -47,14 +48,15 @@ public final class RebalanceTargets {
             .map(DiskBalance.Disk::osd)
             .filter(osd -> candidates.weights().allows(osd) && !view.isInMaintenance(osd))
             .collect(Collectors.toSet());
+    boolean splitsSource = Math.min(bytes, source.recordedBytes() - bytes) > bound.bytes(source);
     Map<OsdId, Long> bounds =
         view.sets().stream()
             .filter(set -> set.number() != source.number() && set.keepers().isSettled())
-            .filter(set -> !bound.isFull(set) && bytes <= bound.bytes(set))
+            .filter(set -> !bound.isFull(set) && (splitsSource || bytes <= bound.bytes(set)))
             .filter(
                 set -> usable.containsAll(set.replicas()) && hosts.overloadedHosts(set).isEmpty())
             .filter(set -> sites(candidates, set).containsAll(sites(candidates, source)))
-            .collect(Collectors.toMap(ReplicaSet::osd, bound::bytes));
+            .collect(Collectors.toMap(ReplicaSet::osd, set -> Math.max(bytes, bound.bytes(set))));
     return candidates.list(source.redundancy().number()).stream()
         .filter(c -> c.freeBytes() - bytes > bounds.getOrDefault(c.osd(), Long.MAX_VALUE))
         .toList();

@@ -105,6 +105,8 @@ final class RebalanceTargetsTest {
     assertThat(RebalanceTargets.sets(candidates, source, 1))
         .extracting(PlacementCandidates.Candidate::osd)
         .containsExactly(OsdId.ofSet(2));
-    assertThat(RebalanceTargets.sets(candidates, source, BOUND + 1)).isEmpty();
+    assertThat(RebalanceTargets.sets(candidates, source, 2 * BOUND)).hasSize(1);
+    assertThat(RebalanceTargets.sets(candidates, source.withRecordedBytes(2 * BOUND), BOUND + 1))
+        .isEmpty();
   }
 }

@@ -13,11 +13,11 @@ import java.util.Set;
  * Decides how much data leaves the replica sets that an OSD serves. A set starts to shrink well
  * above its bound, and continues down to the bound. Pure, and not thread-safe.
  */
-final class SetShrinkPlanner {
+public final class SetShrinkPlanner {
   private final Set<Integer> shrinking = new HashSet<>();
 
   /** Whether a set has a member that needs a replacement. */
-  static boolean isDegraded(ClusterView view, ReplicaSet set) {
+  public static boolean isDegraded(ClusterView view, ReplicaSet set) {
     return set.keepers().members().stream()
         .filter(set::storesBlocks)
         .anyMatch(

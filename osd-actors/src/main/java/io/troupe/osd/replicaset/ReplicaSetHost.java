@@ -90,6 +90,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
   private final Entities entities;
   private final ObjectStreamClient streams;
   private final OsdSettings settings;
+  private final boolean balancesShards;
 
   /** Runs tasks that may wait for disks or other members. */
   private final Executor blocking;
@@ -144,7 +145,9 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       ReadLoadBalancer sharing,
       VolumeReplicaSelector selector,
       PlacementEvaluator placement,
-      RecoveryThrottle pace) {
+      RecoveryThrottle pace,
+      boolean balancesShards) {
+    this.balancesShards = balancesShards;
     this.directory = directory;
     this.records = records;
     this.journal = journal;
@@ -495,7 +498,8 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
               scrubber,
               new SetCoder.Environment(
                   settings,
-                  new StreamShardClient(set, peers, dirViewCache, entities, placement, slowOsds),
+                  new StreamShardClient(
+                      set, peers, dirViewCache, entities, placement, slowOsds, balancesShards),
                   shared));
       serving.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));
       serving

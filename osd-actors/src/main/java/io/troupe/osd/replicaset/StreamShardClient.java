@@ -43,7 +43,8 @@ record StreamShardClient(
     ClusterViewCache dirViewCache,
     Entities entities,
     PlacementEvaluator placement,
-    SlowOsdTracker slowOsds)
+    SlowOsdTracker slowOsds,
+    boolean balances)
     implements ShardClient {
   /** Twenty seeks, and less than the time after which a client gives up a redirect. */
   private static final Duration LATE_READ = Duration.ofMillis(200);
@@ -70,7 +71,7 @@ record StreamShardClient(
         placement.weightsOfSet(view, dirViewCache.policies(), set).origin()
             != PlacementWeights.Origin.FALLBACK;
     return DiskBalance.forShards(
-        knowsPolicy ? DiskBalance.availableDisks(view) : List.of(),
+        balances && knowsPolicy ? DiskBalance.availableDisks(view) : List.of(),
         (int) view.sets().stream().filter(s -> ReplicaSet.codeOf(s.number()).isPresent()).count(),
         ThreadLocalRandom.current().nextLong());
   }

@@ -294,4 +294,16 @@ final class FileBalancerSimTest {
     assertThat(run()).isNotEmpty();
     assertThat(bytes(SET)).isLessThanOrEqualTo(BOUND);
   }
+
+  @Test
+  void shrinksASetWhoseMoveIsStuckOnAFullDisk() throws InterruptedException {
+    addSet(10);
+    add(0).foreignBytes = DISK;
+    sets =
+        List.of(
+            sets.getFirst()
+                .wanting(osds.stream().skip(1).map(o -> o.id.node()).toList(), Optional.empty()));
+
+    assertThat(run()).isNotEmpty();
+  }
 }

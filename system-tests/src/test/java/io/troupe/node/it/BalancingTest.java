@@ -34,9 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 @LongTest
 final class BalancingTest {
   private static final int FILE_BYTES = 1 << 20;
-  private static final int PLAIN_FILES = 180;
+  private static final int PLAIN_FILES = 15;
   private static final int REPLICATED_FILES = 54;
-  private static final int PINNED_FILES = 6;
+  private static final int PINNED_FILES = 3;
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
   @TempDir Path dir;
@@ -47,10 +47,11 @@ final class BalancingTest {
     disks.forEach(TroupeProcess::detach);
   }
 
-  private String addOsd(OsdClusterFixture cluster, String cacheSize) throws IOException {
+  private String addOsd(OsdClusterFixture cluster, String diskSize, String cacheSize)
+      throws IOException {
     int number = disks.size();
     disks.add(Files.createDirectories(dir.resolve("osd" + number).resolve("objects")));
-    ShellRunner.run(dir, "mount -t tmpfs -o size=256m none " + disks.getLast());
+    ShellRunner.run(dir, "mount -t tmpfs -o size=" + diskSize + " none " + disks.getLast());
     return OsdClusterFixture.uuid(
         cluster.osd(
             TEST_JVM,
@@ -125,9 +126,11 @@ final class BalancingTest {
 
   @Test
   void filesMoveWithTheirSnapshotsUnlessTheyArePinned() throws IOException {
-    try (OsdClusterFixture cluster = new OsdClusterFixture(dir)) {
-      for (String cacheSize : List.of("64MiB", "0", "0")) {
-        addOsd(cluster, cacheSize);
+    // The DIR moves no sets, for which the OSDs would wait.
+    try (OsdClusterFixture cluster =
+        new OsdClusterFixture(dir, "-Dtroupe.directory.balance-interval=0")) {
+      for (int i = 0; i < 3; i++) {
+        addOsd(cluster, "112m", "0");
       }
       cluster.makeVolume();
       cluster.runCommand("volume plain", "mkvol", "plain", "--replicas", "1");
@@ -140,9 +143,10 @@ final class BalancingTest {
             "maintenance", "maintenance", "127.0.0.1", "--for", "1h", "--force", "--no-wait");
         fill(safe, REPLICATED_FILES);
         fill(plain, PLAIN_FILES);
-        cluster.runCommand("pinned", "replicas", "fill", "plain:/pinned", "--site", "none");
+        TestConditionPoller.holds("a set is oversized", TIMEOUT, () -> hasOversizedSet(view.get()));
 
-        String added = addOsd(cluster, "0");
+        String added = addOsd(cluster, "4g", "64MiB");
+        cluster.runCommand("pinned", "replicas", "fill", "plain:/pinned", "--site", "none");
         assertThat(cluster.runCommand("balance:", "status"))
             .contains(
                 "% full, up to",
@@ -150,15 +154,15 @@ final class BalancingTest {
         cluster.runCommand("maintenance", "maintenance", "127.0.0.1", "--end");
 
         TestConditionPoller.holds(
-            "the new OSD has files",
+            "the new OSD has all files that are not pinned",
             TIMEOUT,
-            () -> unreplicatedFiles(view.get(), added::equals) >= 10);
+            () -> unreplicatedFiles(view.get(), added::equals) >= PLAIN_FILES - PINNED_FILES);
         TestConditionPoller.holds(
             "the sets are small", TIMEOUT, () -> !hasOversizedSet(view.get()));
         TestConditionPoller.holds(
             "the snapshot takes no further space",
             TIMEOUT,
-            () -> unreplicatedFiles(view.get(), osd -> true) <= PLAIN_FILES + 2);
+            () -> unreplicatedFiles(view.get(), osd -> true) <= PLAIN_FILES + 1);
         assertThat(cluster.runCommand("%", "replicas", "list", "plain:/pinned")).contains("100 %");
         verify(safe, REPLICATED_FILES);
         verify(plain, PLAIN_FILES);
