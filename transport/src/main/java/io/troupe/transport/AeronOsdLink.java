@@ -62,7 +62,7 @@ final class AeronOsdLink implements OsdLink {
     this.lane = lane;
     this.unreachable = unreachable;
     this.portProbe = new ClosedPortProbe(osd.udp(), lane.blocking());
-    this.sizePolicy = new StreamSizePolicy(lane.settings().keepIdle().toNanos() / 4, tickedNanos);
+    this.sizePolicy = new StreamSizePolicy(lane.settings().keepIdle().toNanos(), tickedNanos);
     this.isResizable = MediaDriverDirectories.isResizable(osd.driverDirectory());
     this.streams = new ClientStreamPair(client, numbers.getAsLong(), osd, lane);
     this.protocol = streams.protocol();

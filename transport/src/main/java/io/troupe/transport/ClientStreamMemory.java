@@ -92,7 +92,7 @@ final class ClientStreamMemory {
     boolean grows = wanted > current;
     int limit =
         grows || wanted > TermLengths.LIGHT
-            ? TermLengths.affordable(free)
+            ? TermLengths.affordable(free, space.total(), 1)
             : TermLengths.light(free);
     int term = Math.min(wanted, limit);
     if (grows && term < StreamSizePolicy.MIN_GROWTH_FACTOR * current) {

@@ -13,6 +13,7 @@ import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.stream.ObjectRequest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -359,8 +360,7 @@ public final class ObjectStreamServer implements AutoCloseable {
         Image requests = image(origin);
         DatagramSize datagram = settings.datagram();
         int term = Math.min(requests.termBufferLength(), TermLengths.MAX);
-        // For both streams, because the last scan has probably not seen that of the requests.
-        space.reserve(TermLengths.connectionBytes(term));
+        space.reserveIncluding(logFile(origin, requests), TermLengths.connectionBytes(term));
         String uri =
             TermLengths.publication(
                 channel.equals(ClientReplyChannel.RESPONSE)
@@ -381,8 +381,17 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public long freeBytes() {
-      return space.estimateFree();
+    public int grantedTerm(int current, int mayGrow) {
+      return space.grantedTerm(current, mayGrow);
+    }
+
+    private Path logFile(OsdPerClientState.Origin origin, Image image) {
+      return Path.of(
+              driver.directory(),
+              origin.sameHost() ? "publications" : "images",
+              image.correlationId() + ".logbuffer")
+          .toAbsolutePath()
+          .normalize();
     }
 
     private Image image(OsdPerClientState.Origin origin) {

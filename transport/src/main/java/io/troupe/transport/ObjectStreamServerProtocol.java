@@ -48,9 +48,9 @@ final class ObjectStreamServerProtocol {
 
     void abandon(long registrationId);
 
-    /** Returns the shared memory that is available for further streams. */
-    default long freeBytes() {
-      return Long.MAX_VALUE;
+    /** See {@link TermLengths#granted}. */
+    default int grantedTerm(int current, int mayGrow) {
+      return TermLengths.MAX;
     }
 
     /** Returns the client's subject, if it is an untrusted client. */
@@ -382,13 +382,7 @@ final class ObjectStreamServerProtocol {
   }
 
   private FrameBody.Grant grant(OsdPerClientState client) {
-    long free = replyStreams.freeBytes();
-    int term =
-        free < TermLengths.HEADROOM_BYTES / 2
-            ? 0
-            : Math.min(
-                fairShare(client),
-                Math.max(client.termBytes(), TermLengths.affordable(free, mayGrow)));
+    int term = Math.min(fairShare(client), replyStreams.grantedTerm(client.termBytes(), mayGrow));
     return new FrameBody.Grant(window, settings.windowRequests(), clock.getAsLong(), term);
   }
 

@@ -18,8 +18,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param silenceTimeout a peer that sends nothing for this long is considered dead
  * @param connectTimeout requests to an OSD that was not reached within this time fail
  * @param sendTimeout a peer that accepts nothing for this long is considered dead
- * @param keepIdle a connection is closed after this idle time. Enlarged streams shrink after a
- *     quarter of it without bulk traffic
+ * @param keepIdle a connection is closed after this idle time. Enlarged streams shrink after the
+ *     same time without bulk traffic
  * @param maxPeers the maximum number of clients of an OSD
  * @param memoryBytes an OSD's payload memory for all its clients
  * @param mtuBytes the size of datagrams to other hosts

@@ -7,7 +7,11 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -30,6 +34,11 @@ final class SharedMemorySpace {
 
   private final Path directory;
   private final List<Reservation> recent = new ArrayList<>();
+
+  /** The sizes that the last scan has counted. */
+  private final Map<Path, Long> scanned = new HashMap<>();
+
+  private final Set<Path> refused = new HashSet<>();
   private long freeBytes = Long.MAX_VALUE;
   private long lastScanNanos = System.nanoTime() - SCAN_INTERVAL_NANOS;
 
@@ -60,10 +69,14 @@ final class SharedMemorySpace {
     return freeBytes;
   }
 
-  /** Like {@link #free}, but does not scan while the space suffices for the longest terms. */
-  synchronized long estimateFree() {
+  /**
+   * See {@link TermLengths#granted}. Does not scan while the space suffices for the longest terms.
+   */
+  synchronized int grantedTerm(int current, int mayGrow) {
+    long total = total();
     long estimate = Math.min(usable(), freeBytes);
-    return TermLengths.affordable(estimate) == TermLengths.MAX ? estimate : free();
+    boolean isAmple = TermLengths.affordable(estimate, total, 1) == TermLengths.MAX;
+    return TermLengths.granted(current, isAmple ? estimate : free(), total, mayGrow);
   }
 
   private long usable() {
@@ -87,6 +100,19 @@ final class SharedMemorySpace {
     }
   }
 
+  /**
+   * Reserves space that includes an existing file, or throws the {@link #shortage}. After a refusal
+   * the file no longer counts, because a refused client sends no data.
+   */
+  synchronized void reserveIncluding(Path file, long bytes) {
+    long unused = free();
+    Long counted = scanned.remove(file);
+    freeBytes += counted == null ? 0 : counted;
+    refused.add(file);
+    reserve(bytes);
+    refused.remove(file);
+  }
+
   IllegalStateException shortage(long bytes) {
     return new IllegalStateException(
         ("%s has %d MiB, of which %d MiB are available, and data streams need %d MiB: enlarge"
@@ -96,13 +122,15 @@ final class SharedMemorySpace {
   }
 
   private long totalFileSize() throws IOException {
-    long[] sum = {0};
+    scanned.clear();
     Files.walkFileTree(
         directory,
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes a) {
-            sum[0] += a.isRegularFile() ? a.size() : 0;
+            if (a.isRegularFile()) {
+              scanned.put(file.toAbsolutePath().normalize(), a.size());
+            }
             return FileVisitResult.CONTINUE;
           }
 
@@ -117,6 +145,8 @@ final class SharedMemorySpace {
             return FileVisitResult.CONTINUE;
           }
         });
-    return sum[0];
+    refused.retainAll(scanned.keySet());
+    refused.forEach(scanned::remove);
+    return scanned.values().stream().mapToLong(Long::longValue).sum();
   }
 }

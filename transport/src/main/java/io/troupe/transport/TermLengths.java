@@ -20,6 +20,7 @@ final class TermLengths {
   /** What the enlarged connections of one client or one OSD share. */
   static final long BULK_BYTES = 2L << 30;
 
+  private static final long MAX_KEPT_FREE_BYTES = 256 << 20;
   private static final long SCARCE_BYTES = 64 << 20;
 
   /** Allocating longer terms in advance would stall the driver's other streams. */
@@ -38,14 +39,27 @@ final class TermLengths {
     return freeBytes < SCARCE_BYTES ? MIN : LIGHT;
   }
 
-  /** The longest term to which a connection may grow: it takes a third of the spare space. */
-  static int affordable(long freeBytes) {
-    return affordable(freeBytes, 1);
+  /** The space that enlarged connections leave for new ones, and for their own shrinking. */
+  private static long keptFree(long totalBytes) {
+    return Math.clamp(totalBytes / 8, HEADROOM_BYTES, MAX_KEPT_FREE_BYTES);
   }
 
-  /** The same if so many connections may grow at once. */
-  static int affordable(long freeBytes, int connections) {
-    return within((freeBytes - HEADROOM_BYTES) / Math.max(3, connections));
+  /**
+   * The longest term to which so many connections may grow at once. One takes at most a third of
+   * the spare space.
+   */
+  static int affordable(long freeBytes, long totalBytes, int connections) {
+    return within((freeBytes - keptFree(totalBytes)) / Math.max(3, connections));
+  }
+
+  /** The longest term that an OSD's space allows a connection, see {@link FrameBody.Grant}. */
+  static int granted(int current, long freeBytes, long totalBytes, int mayGrow) {
+    if (freeBytes < HEADROOM_BYTES / 2) {
+      return 0;
+    }
+    return freeBytes < keptFree(totalBytes) / 2
+        ? Math.min(current, LIGHT)
+        : Math.max(current, affordable(freeBytes, totalBytes, mayGrow));
   }
 
   /** The longest term for each of so many enlarged connections. */

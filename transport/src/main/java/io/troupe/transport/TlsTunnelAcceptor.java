@@ -41,7 +41,7 @@ final class TlsTunnelAcceptor implements FragmentHandler {
 
     void abandon(long registrationId);
 
-    long freeBytes();
+    int grantedTerm(int current, int mayGrow);
   }
 
   private record TunnelEntry(TlsTunnel tunnel, long registrationId, long sinceNanos) {}
@@ -233,8 +233,8 @@ final class TlsTunnelAcceptor implements FragmentHandler {
       }
 
       @Override
-      public long freeBytes() {
-        return publications.freeBytes();
+      public int grantedTerm(int current, int mayGrow) {
+        return publications.grantedTerm(current, mayGrow);
       }
 
       @Override

@@ -207,6 +207,48 @@ final class StreamResizeTest {
   }
 
   @Test
+  void acceptsAnOlderClientThatJustFits() throws IOException {
+    StreamEndpoint osd = server("udp", inDirectory());
+    leaveFree(110 * MIB);
+
+    assertThat(connectsWithLongestTerms(osd, "")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"udp", "tls"})
+  void aRefusedConnectionTakesNoSpaceFromOthers(String route) throws IOException {
+    StreamEndpoint osd = server(route, inDirectory());
+    leaveFree(40 * MIB);
+    assertThat(connectsWithLongestTerms(osd, "connect-timeout = 2s")).isFalse();
+
+    burst(client("", 1), List.of(osd), 2, MIB);
+
+    assertThat(arrived).hasSize(2);
+  }
+
+  /** Connects as release 0.3 does, and leaves the streams open. */
+  private boolean connectsWithLongestTerms(StreamEndpoint osd, String overrides) {
+    ObjectStreamSettings settings = settings(overrides);
+    ClientReceiveLane lane =
+        new ClientReceiveLane(
+            settings,
+            new OsdLinkPoller("closed", Runnable::run, () -> {}),
+            new ClientStreamMemory(List.of(), settings),
+            Runnable::run,
+            1);
+    ClientStreamPair streams = new ClientStreamPair(1, 1, osd, lane);
+    opened.add(lane);
+    opened.add(() -> streams.close("closed"));
+    streams.connect(_ -> TermLengths.MAX);
+    ObjectStreamClientProtocol protocol = streams.protocol();
+    while (!protocol.isOpen() && !protocol.hasEnded()) {
+      lane.idle().idle(streams.poll(System.nanoTime()), PollerIdleStrategy.Urgency.OPEN);
+      protocol.tick(System.nanoTime());
+    }
+    return protocol.isOpen();
+  }
+
+  @Test
   void startsOneDriverPerFourCores() {
     List<StreamEndpoint> osds = Stream.generate(() -> server("udp", "")).limit(3).toList();
 

@@ -45,4 +45,22 @@ final class StreamSizePolicyTest {
           .isLessThanOrEqualTo(TermLengths.BULK_BYTES);
     }
   }
+
+  @Test
+  void enlargedConnectionsLeaveRoomForNewOnes() {
+    long total = 1 << 30;
+    long free = total;
+    for (int term = MAX; term > LIGHT; term = TermLengths.affordable(free, total, 1)) {
+      free -= TermLengths.connectionBytes(term);
+    }
+
+    assertThat(free / TermLengths.connectionBytes(LIGHT)).isGreaterThan(80);
+    assertThat(TermLengths.granted(MAX, free, total, 1)).isEqualTo(MAX);
+  }
+
+  @Test
+  void anOsdAsksToShrinkWhileTheSmallerStreamsStillFit() {
+    assertThat(TermLengths.granted(MAX, 60 << 20, 1 << 30, 1)).isEqualTo(LIGHT);
+    assertThat(TermLengths.granted(MAX, 3 << 20, 1 << 30, 1)).isZero();
+  }
 }
