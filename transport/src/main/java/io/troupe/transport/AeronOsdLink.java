@@ -28,6 +28,8 @@ final class AeronOsdLink implements OsdLink {
   /** The same after the OSD's process has exited. Its restart takes longer than this. */
   private static final long CLOSED_PORT_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private final long client;
   private final LongSupplier numbers;
   private final StreamEndpoint osd;
@@ -37,12 +39,13 @@ final class AeronOsdLink implements OsdLink {
   private final ClosedPortProbe portProbe;
   private final StreamSizePolicy sizePolicy;
   private final boolean isResizable;
+  private final boolean followsIdleLink;
   private volatile ClientStreamPair streams;
   private @Nullable ClientStreamPair standby;
   private volatile long backoffUntil = System.nanoTime();
   private volatile boolean waitsForMemory;
   private boolean isPortClosed;
-  private long tickedNanos = System.nanoTime();
+  private volatile long tickedNanos = System.nanoTime();
 
   /**
    * Creates a link, which queues requests until it is {@linkplain #connect connected}.
@@ -55,7 +58,9 @@ final class AeronOsdLink implements OsdLink {
       LongSupplier numbers,
       StreamEndpoint osd,
       ClientReceiveLane lane,
-      UnreachableOsdLogger unreachable) {
+      UnreachableOsdLogger unreachable,
+      boolean followsIdleLink) {
+    this.followsIdleLink = followsIdleLink;
     this.client = client;
     this.numbers = numbers;
     this.osd = osd;
@@ -136,8 +141,18 @@ final class AeronOsdLink implements OsdLink {
   }
 
   @Override
+  public boolean wasRecentlyRetired(long now) {
+    return protocol.isRetired() && now - tickedNanos < RECENT_NANOS;
+  }
+
+  @Override
+  public boolean isIntact() {
+    return hasEnded() ? protocol.isRetired() : followsIdleLink || protocol.isOpen();
+  }
+
+  @Override
   public boolean isEnlarged() {
-    return isResizable && streams.termBytes() > TermLengths.LIGHT;
+    return isResizable && !hasEnded() && streams.termBytes() > TermLengths.LIGHT;
   }
 
   // ---- the polling thread

@@ -105,6 +105,14 @@ public final class ObjectStreamClient implements AutoCloseable {
   }
 
   /**
+   * Like {@link #isReachable}, but also true while a connection reopens that was closed for being
+   * idle within the last minute. A shortage of shared memory closes connections early.
+   */
+  public boolean isIntact(StreamEndpoint osd) {
+    return running && link(osd).isIntact();
+  }
+
+  /**
    * Returns how long a ping to the OSD takes, including its wait behind data; zero if there is no
    * connection yet.
    */
@@ -164,7 +172,13 @@ public final class ObjectStreamClient implements AutoCloseable {
             .<OsdLink>map(server -> new InProcessOsdLink(osd, server, settings))
             .orElseGet(
                 () ->
-                    new AeronOsdLink(id, connectionsMade::incrementAndGet, osd, lane, unreachable));
+                    new AeronOsdLink(
+                        id,
+                        connectionsMade::incrementAndGet,
+                        osd,
+                        lane,
+                        unreachable,
+                        current != null && current.wasRecentlyRetired(System.nanoTime())));
     if (lane.poller().add(c) && c instanceof AeronOsdLink streams) {
       streams.connect();
     }
@@ -190,7 +204,7 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private void sweep() {
     long now = System.nanoTime();
-    connections.values().removeIf(c -> c.isReplaceable(now));
+    connections.values().removeIf(c -> c.isReplaceable(now) && !c.wasRecentlyRetired(now));
     memory.sweep();
   }
 

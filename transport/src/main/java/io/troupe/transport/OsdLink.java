@@ -43,6 +43,18 @@ interface OsdLink {
     return false;
   }
 
+  /** Whether the link was closed for being idle within the last minute. Thread-safe. */
+  default boolean wasRecentlyRetired(long now) {
+    return false;
+  }
+
+  /**
+   * Whether the link is open, or is closed or reconnecting only because it was idle. Thread-safe.
+   */
+  default boolean isIntact() {
+    return isOpen();
+  }
+
   String endReason();
 
   /** Whether the link has ended and a new connection may be attempted. */

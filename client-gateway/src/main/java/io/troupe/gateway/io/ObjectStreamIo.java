@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Sends requests over object streams, to the OSD endpoints in the DIR's view. */
 public final class ObjectStreamIo implements ObjectIo {
-  /** A stream that was used within this time has not been closed for being idle. */
+  /** For this long after its use, a stream is intact unless it has failed. */
   private static final long RECENT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final ClusterRpcClient cluster;
@@ -82,7 +82,7 @@ public final class ObjectStreamIo implements ObjectIo {
       silent.remove(member);
       return false;
     }
-    return true;
+    return silent.contains(member) || !streams.isIntact(endpoint);
   }
 
   private CompletionStage<Result<ObjectIoResult>> sendToMember(

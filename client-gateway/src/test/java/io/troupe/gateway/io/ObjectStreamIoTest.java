@@ -2,6 +2,7 @@ package io.troupe.gateway.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -47,10 +49,9 @@ final class ObjectStreamIoTest {
   private static final NodeId NODE = new NodeId(new UUID(0, 1));
   private static final OsdId SET = OsdId.ofSet(3);
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
-  static final ObjectStreamSettings SETTINGS =
-      ObjectStreamSettings.of(
-          ConfigFactory.parseString(
-              """
+  private static final Config CONFIG =
+      ConfigFactory.parseString(
+          """
               directory = "/dev/shm"
               window = 6MiB
               window-requests = 64
@@ -64,7 +65,8 @@ final class ObjectStreamIoTest {
               memory = 64MiB
               mtu = 1408
               udp-offload = on
-              """));
+              """);
+  static final ObjectStreamSettings SETTINGS = ObjectStreamSettings.of(CONFIG);
 
   /** Whether a member that has refused a request counts as one that does not serve the set. */
   @ParameterizedTest
@@ -115,6 +117,27 @@ final class ObjectStreamIoTest {
 
       assertThat(write(io, Duration.ofSeconds(30))).isDone();
       assertThat(passedOver).containsExactly(NODE, NODE);
+    }
+  }
+
+  @Test
+  @Timeout(120)
+  void aMemberWhoseIdleStreamWasClosedIsNotSilent() {
+    ObjectStreamSettings settings =
+        ObjectStreamSettings.of(
+            ConfigFactory.parseString("keep-idle = 1ms, connect-timeout = 1m, silence = 1m")
+                .withFallback(CONFIG));
+    try (ObjectStreamServer server =
+            ObjectStreamServer.start(
+                settings, "127.0.0.1", (request, payload, to) -> to.ok(MemorySegment.NULL, 1));
+        ObjectStreamClient client = ObjectStreamClient.start(settings)) {
+      ObjectStreamIo io = new ObjectStreamIo(new OneMember(server.endpoint()), client);
+      for (int i = 0; i < 3; i++) {
+        assertThat(write(io, Duration.ofMinutes(1)).join()).isInstanceOf(Result.Ok.class);
+        while (client.isReachable(server.endpoint())) {
+          Thread.onSpinWait();
+        }
+      }
     }
   }
 
