@@ -28,6 +28,9 @@ final class OsdLoad {
   int incomingBackfills;
   int outgoingBackfills;
 
+  /** The repairs that are going to read from it, and that the current round has yet to plan. */
+  int unplannedRepairs;
+
   OsdLoad(NodeRegistration record) {
     this.record = record;
     this.host = record.host();
@@ -43,7 +46,7 @@ final class OsdLoad {
   }
 
   int backfills() {
-    return incomingBackfills + outgoingBackfills;
+    return incomingBackfills + outgoingBackfills + unplannedRepairs;
   }
 
   /** The used share of its space after a change of its weight. */

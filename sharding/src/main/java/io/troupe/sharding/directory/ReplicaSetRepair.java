@@ -64,7 +64,10 @@ final class ReplicaSetRepair {
                     .thenComparingLong(s -> -loads.bytes(s)))
             .toList();
     List<ReplicaSet> changed = new ArrayList<>();
+    // A disk that is the target of one repair and the source of another halves the speed of both.
+    degraded.forEach(set -> loads.source(set).ifPresent(osd -> osd.unplannedRepairs++));
     for (ReplicaSet set : degraded) {
+      loads.source(set).ifPresent(osd -> osd.unplannedRepairs--);
       // A set that is changing must not wait for its own backfill.
       int limit = loads.isBackfilling(set) ? Integer.MAX_VALUE : maxBackfills;
       if (loads.source(set).filter(osd -> osd.outgoingBackfills >= limit).isPresent()) {

@@ -392,4 +392,13 @@ class ReplicaSetPlacementTest {
       assertThat(used).isEqualTo(Math.min(members, differentHosts));
     }
   }
+
+  @Test
+  void aRepairAvoidsTheSourceOfALaterOne() {
+    List<ReplicaSet> all = List.of(set(1, 1, 2, 3), set(2, 1, 4, 5), set(3, 2, 3, 5));
+
+    assertThat(repair(all, osdsWithout(5, 1), node(1)::equals))
+        .extracting(s -> s.replicas().getLast())
+        .containsExactly(node(5), node(3));
+  }
 }
