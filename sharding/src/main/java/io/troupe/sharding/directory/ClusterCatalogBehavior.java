@@ -101,7 +101,9 @@ final class ClusterCatalogBehavior
 
   private boolean hasOverflow;
   private boolean opened;
-  private boolean isPlanning;
+
+  /** The latest round. Its {@link Planned} message is dropped if the stash overflows. */
+  private CompletableFuture<?> planning = CompletableFuture.completedFuture(null);
 
   ClusterCatalogBehavior(
       ActorContext<DirServiceCommand> context,
@@ -352,19 +354,18 @@ final class ClusterCatalogBehavior
 
   /** Plans on another thread, so that heartbeats do not wait for it in a large cluster. */
   private void startPlanning(ClusterCatalogState state) {
-    if (isPlanning || state.sets().isEmpty()) {
+    if (!planning.isDone() || state.sets().isEmpty()) {
       return;
     }
-    isPlanning = true;
     CompletableFuture<ReplicaSetPlan> plan =
         CompletableFuture.supplyAsync(
             core.maintenance.round(state, masterBalancer::bytes, time.instant())::plan,
             context.getSystem().dispatchers().lookup(DispatcherSelector.blocking()));
+    planning = plan;
     context.pipeToSelf(plan, (result, failure) -> new Planned(plan));
   }
 
   private Effect<ClusterCatalogState> onPlanned(ClusterCatalogState state, Planned planned) {
-    isPlanning = false;
     if (planned.plan().isCompletedExceptionally()) {
       context.getLog().error("event=planning-failed", planned.plan().exceptionNow());
       return Effect().none();
