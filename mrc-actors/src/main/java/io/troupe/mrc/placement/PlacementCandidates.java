@@ -46,6 +46,9 @@ public record PlacementCandidates(
   /** A set at its bound gets almost no files while others have space, but never causes ENOSPC. */
   private static final double FULL_SET_FACTOR = 1e-5;
 
+  /** What a disk writes while new sets start. A set with a larger bound can take that on top. */
+  private static final long SMALL_BOUND_BYTES = 2L << 30;
+
   /** See {@link #scarcityFactor}. */
   private static final double SCARCE_FREE_SHARE = 0.2;
 
@@ -85,7 +88,7 @@ public record PlacementCandidates(
 
   /**
    * Whether new files should wait for the sets that are starting, because the others lack space, or
-   * because so many are full that the rest would grow far beyond their bound.
+   * because so many small ones are full that the rest would grow far beyond their bound.
    */
   public boolean awaitsSets(int replicas) {
     long starting = setsWithQuorum(replicas).filter(ReplicaSet::begins).count();
@@ -94,11 +97,18 @@ public record PlacementCandidates(
     }
     ReplicaSetBound bound = new ReplicaSetBound(view);
     List<ReplicaSet> serving = setsForNewFiles(replicas);
-    long open =
-        candidates(serving.stream().filter(set -> !bound.isFull(set)).toList()).stream()
-            .filter(RendezvousPlacement::hasSpace)
-            .count();
+    if (countWithSpace(serving, set -> bound.bytes(set) > SMALL_BOUND_BYTES)
+        >= view.stripeWidth(volume)) {
+      return false;
+    }
+    long open = countWithSpace(serving, set -> !bound.isFull(set));
     return open < view.stripeWidth(volume) || open < Math.min(starting, serving.size() - open);
+  }
+
+  private long countWithSpace(List<ReplicaSet> sets, Predicate<ReplicaSet> isSelected) {
+    return candidates(sets.stream().filter(isSelected).toList()).stream()
+        .filter(RendezvousPlacement::hasSpace)
+        .count();
   }
 
   private List<ReplicaSet> setsForNewFiles(int replicas) {

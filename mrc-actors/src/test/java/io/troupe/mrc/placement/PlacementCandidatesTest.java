@@ -41,13 +41,17 @@ final class PlacementCandidatesTest {
   }
 
   private static NodeRegistration osd(int n) {
+    return osd(n, 100);
+  }
+
+  private static NodeRegistration osd(int n, long capacityBytes) {
     return new NodeRegistration(
         node(n),
         List.of(Role.OSD),
         "h:" + n,
         Optional.empty(),
-        100,
-        50,
+        capacityBytes,
+        capacityBytes / 2,
         Optional.empty(),
         "",
         Optional.empty(),
@@ -67,10 +71,14 @@ final class PlacementCandidatesTest {
   }
 
   private static ClusterView view(ReplicaSet... sets) {
+    return viewOfDisks(100, sets);
+  }
+
+  private static ClusterView viewOfDisks(long capacityBytes, ReplicaSet... sets) {
     return new ClusterView(
         new ViewVersion(1, 1),
         Stream.of(1, 2, 3)
-            .map(n -> new RegisteredNode(osd(n), true, 0, 0, false, false, 0, false))
+            .map(n -> new RegisteredNode(osd(n, capacityBytes), true, 0, 0, false, false, 0, false))
             .toList(),
         List.of(),
         Optional.empty(),
@@ -283,5 +291,14 @@ final class PlacementCandidatesTest {
     assertThat(both.getFirst().weight()).isPositive().isLessThan(both.getLast().weight() / 1_000);
     assertThat(candidates(view(full)).awaitsSets(2)).isFalse();
     assertThat(candidates(view(full, set(2, 1, 2).beginning(true))).awaitsSets(2)).isTrue();
+  }
+
+  @Test
+  void filesDoNotWaitWhileAFullSetOnLargeDisksHasSpace() {
+    ReplicaSet full = set(1, 1, 2).withRecordedBytes(1L << 38);
+    ReplicaSet starting = set(2, 1, 2).beginning(true);
+
+    assertThat(candidates(viewOfDisks(1L << 40, full, starting)).awaitsSets(2)).isFalse();
+    assertThat(candidates(viewOfDisks(1L << 30, full, starting)).awaitsSets(2)).isTrue();
   }
 }
