@@ -104,8 +104,8 @@ final class MetadataOperationMeter {
       case Durable(var change) -> new Durable(change(change));
       case OpenFiles(var inodes, var session, var to) ->
           new OpenFiles(inodes, session, timedOpens(to));
-      case OpenFile(var inode, var session, var to) ->
-          new OpenFile(inode, session, timed(to, FileSystemOperationKind.OPEN));
+      case OpenFile(var inode, var session, var to, var knowsSpans) ->
+          new OpenFile(inode, session, timed(to, FileSystemOperationKind.OPEN), knowsSpans);
       case BeginTruncate(
               var inode,
               var sizeBytes,

@@ -446,6 +446,9 @@ public final class Entities {
   /** Asks a Replica. */
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
+    if (osd.part() != 0) {
+      return ask(osd.store(), file.inPart(osd.part()), command, limit);
+    }
     return askWhenKnown(
         () -> nodeOf(osd),
         Math.min(masterWait().toNanos(), limit.toNanos() / 2),

@@ -51,6 +51,9 @@ public enum ClusterFeature {
   /** Indirect probes between nodes, and requests that are relayed to the DIR. */
   LINK_PROBES(ProtocolVersions.RELEASE_0_4),
 
+  /** Layouts with spans, and files with several parts. */
+  GROWING_LAYOUTS(ProtocolVersions.RELEASE_0_4),
+
   /** The replay of buffered changes, EIO for lost blocks, and the other records of format 6. */
   SAFE_WRITE_BACK(ProtocolVersions.RELEASE_0_4);
 

@@ -3,6 +3,7 @@ package io.troupe.actors.file;
 import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.session.SessionEvent;
@@ -42,6 +43,23 @@ public sealed interface FileCommand {
       ActorRef<Result<AttributesAndLayout>> replyTo,
       @AddedInLaterRelease Optional<Long> gaplessFrom,
       @AddedInLaterRelease int gaplessEpoch)
+      implements Asked {}
+
+  /**
+   * Extends the layout, unless it has changed since the client got it. Either way the reply has a
+   * newer version, so a late copy of the request has no effect. Since protocol 22.
+   *
+   * @param writtenBytes the end of the client's completed and in-flight writes
+   * @param wantedBytes the offset that the layout should reach
+   * @param releasedBy a session that writes no object beyond {@code writtenBytes} until it has a
+   *     newer version. If it is the only opener, those objects are placed again
+   */
+  record Grow(
+      int layoutVersion,
+      long writtenBytes,
+      long wantedBytes,
+      Optional<ActorRef<SessionEvent>> releasedBy,
+      ActorRef<Result<ReplicaLocationList>> replyTo)
       implements Asked {}
 
   /** Describes the file once no truncate is pending. */

@@ -10,6 +10,30 @@ public record FileId(VolumeId volume, long inode) {
   /** The inode number of a volume's root directory; FUSE asks for the same. */
   public static final long ROOT_INODE = 1;
 
+  /** The highest number of a {@linkplain #inPart part}. */
+  public static final int MAX_PART = 31;
+
+  /** Leaves room for 1,024 partitions. */
+  private static final int PART_SHIFT = 58;
+
+  /**
+   * Returns the id under which OSDs store a part of this file. To them each part is a sparse file
+   * of its own, so it migrates alone and can share a store with other parts. Part 0 has the file's
+   * id.
+   */
+  public FileId inPart(int part) {
+    return part == 0 ? this : new FileId(volume, inode | ((long) part << PART_SHIFT));
+  }
+
+  public int part() {
+    return (int) (inode >>> PART_SHIFT) & MAX_PART;
+  }
+
+  /** Returns the file that this part belongs to, which is all that MRCs know. */
+  public FileId whole() {
+    return part() == 0 ? this : new FileId(volume, inode & ~((long) MAX_PART << PART_SHIFT));
+  }
+
   public PartitionId partition() {
     return PartitionId.ofInode(volume, inode);
   }

@@ -272,6 +272,9 @@ public sealed interface ReplicaCommand {
    */
   record GetShardSpace(ActorRef<Result<Long>> replyTo) implements ReplicaCommand {}
 
+  /** Asks an OSD or a replica set how many bytes clients can write now. Since protocol 22. */
+  record GetFreeSpace(ActorRef<Result<Long>> replyTo) implements ReplicaCommand {}
+
   /**
    * Asks an OSD or a replica set which volumes it has synced data of, in files or in snapshots.
    * Address it to {@link #FILE} in that store. Since protocol 22.

@@ -116,6 +116,7 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.InodeNameLookupResult;
+import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.LostAndFoundDirectory;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
@@ -529,6 +530,12 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         ReplicaCommand.ListVolumes.class,
         FileCommand.Rebalance.class,
         VolumeCommand.CountPartitions.class,
-        DirServiceCommand.AddPartitions.class);
+        DirServiceCommand.AddPartitions.class,
+        ReplicaLocationList.Span.class,
+        FileCommand.Grow.class,
+        VolumeCommand.GetGrowthLimits.class,
+        LayoutGrowthLimits.class,
+        VolumeCommand.SetLayout.class,
+        ReplicaCommand.GetFreeSpace.class);
   }
 }

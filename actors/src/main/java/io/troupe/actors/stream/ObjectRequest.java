@@ -201,6 +201,15 @@ public sealed interface ObjectRequest {
     return to(target().inSet(number));
   }
 
+  /** Returns this request for a file or its snapshot as one for a {@link FileId#inPart part}. */
+  default ObjectRequest inPart(int part) {
+    return part == 0
+        ? this
+        : to(new ObjectTarget.File(
+                file().inPart(part), target().set(), truncateEpoch(), viewVersion()))
+            .inSnapshot(snapshot());
+  }
+
   private ObjectRequest to(ObjectTarget other) {
     return switch (this) {
       case Read r -> new Read(other, r.extent, r.redirect);

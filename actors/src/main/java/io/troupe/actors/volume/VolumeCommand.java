@@ -16,6 +16,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.locks.FileLockReply;
@@ -470,9 +471,14 @@ public sealed interface VolumeCommand {
   /**
    * Opens a regular file: like {@link Describe}, and counts an open for the session. If a truncate
    * is pending, the client must complete it before it writes, or reads beyond the new size.
+   *
+   * @param knowsSpans false from a client before release 0.4
    */
   record OpenFile(
-      long inode, ActorRef<SessionEvent> session, ActorRef<Result<AttributesAndLayout>> replyTo)
+      long inode,
+      ActorRef<SessionEvent> session,
+      ActorRef<Result<AttributesAndLayout>> replyTo,
+      @AddedInLaterRelease boolean knowsSpans)
       implements Repeatable {}
 
   /**
@@ -840,6 +846,22 @@ public sealed interface VolumeCommand {
       @AddedInLaterRelease Optional<Long> gaplessFrom,
       @AddedInLaterRelease int gaplessEpoch)
       implements Repeatable {}
+
+  /** The first step of {@link io.troupe.actors.file.FileCommand.Grow}. It recalls no delegation. */
+  record GetGrowthLimits(
+      long inode,
+      Optional<ActorRef<SessionEvent>> releasedBy,
+      ActorRef<Result<LayoutGrowthLimits>> replyTo)
+      implements Asked {}
+
+  /** Stores the next version of a layout; EAGAIN if it violates the file's present limits. */
+  record SetLayout(
+      long inode,
+      ReplicaLocationList layout,
+      int truncateEpoch,
+      Optional<ActorRef<SessionEvent>> releasedBy,
+      ActorRef<Result<ReplicaLocationList>> replyTo)
+      implements Asked {}
 
   /** The second phase: clears the pending mark after all OSDs have truncated. */
   record EndTruncate(long inode, int truncateEpoch, ActorRef<Result<Attributes>> replyTo)

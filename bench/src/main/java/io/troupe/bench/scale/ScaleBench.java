@@ -32,6 +32,11 @@ public final class ScaleBench implements Callable<Integer> {
   private boolean isSmall;
 
   @Option(
+      names = "--largest-file",
+      description = "instead, fill three real OSDs with one file; needs root and 2.4 GiB of memory")
+  private boolean isLargestFile;
+
+  @Option(
       names = "--json",
       paramLabel = "FILE",
       description = "also write the results to this file")
@@ -49,6 +54,12 @@ public final class ScaleBench implements Callable<Integer> {
       System.err.println("--labs must be at least 1, not " + labs);
       return 2;
     }
+    return isLargestFile
+        ? report(print("one file on three OSDs", LargestFileScenario.measure()))
+        : simulate();
+  }
+
+  private int simulate() throws IOException {
     Map<String, Double> figures = new LinkedHashMap<>();
     figures.putAll(print(labs + " home labs", HomeLabScenario.measure(labs)));
     figures.putAll(print("metadata on a disk with 20 ms delay", ColdStatScenario.measure()));
@@ -57,18 +68,22 @@ public final class ScaleBench implements Callable<Integer> {
       figures.putAll(print("a new server, and unreplicated files", FileBalanceScenario.measure()));
     }
     figures.putAll(print("the replies of a DIR with many sets", ManySetsScenario.measure()));
+    return report(figures);
+  }
+
+  private int report(Map<String, Double> figures) throws IOException {
     if (json != null) {
       Files.writeString(
           json,
           ConfigValueFactory.fromAnyRef(
-                  Map.of("benchmark", "scale", "simulated", true, "ratios", figures))
+                  Map.of("benchmark", "scale", "simulated", !isLargestFile, "ratios", figures))
               .render(ConfigRenderOptions.concise().setFormatted(true)));
     }
     return 0;
   }
 
-  private static Map<String, Double> print(String scenario, Map<String, Double> figures) {
-    System.out.println(scenario + " (simulated)");
+  private Map<String, Double> print(String scenario, Map<String, Double> figures) {
+    System.out.println(isLargestFile ? scenario : scenario + " (simulated)");
     figures.forEach((name, value) -> System.out.printf("  %-42s %8.3f%n", name, value));
     return figures;
   }

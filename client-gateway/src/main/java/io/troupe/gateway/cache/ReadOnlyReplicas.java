@@ -10,7 +10,7 @@ import io.troupe.actors.directory.SiteTopology;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
@@ -242,7 +242,7 @@ public final class ReadOnlyReplicas {
       long first,
       ReplicaCompleteness before,
       CompletableFuture<Result<ReplicaCompleteness>> done) {
-    ReplicaLocation location = file.description().xlocs().orElseThrow().first();
+    ReplicaLocationList location = file.description().xlocs().orElseThrow();
     long objects =
         Math.ceilDiv(
             file.description().attributes().sizeBytes(), location.striping().objectSizeBytes());
@@ -251,7 +251,11 @@ public final class ReadOnlyReplicas {
       return;
     }
     CompletionStage<Result<ReplicaCompleteness>> sum = AsyncResultCombinators.ok(before);
-    for (OsdId store : location.osds().stream().limit(objects).distinct().toList()) {
+    for (OsdId store : location.osds()) {
+      if (location.nextObject(location.osds().indexOf(store), first)
+          >= Math.min(objects, first + VersionList.PAGE_OBJECTS)) {
+        continue;
+      }
       sum =
           sum.thenCombine(
               operation.apply(

@@ -233,7 +233,7 @@ final class BufferedWriteCoalescer {
   }
 
   static OsdId osdOf(ReplicaLocationList xlocs, long offset) {
-    return xlocs.first().osdOf(xlocs.first().striping().objectOf(offset));
+    return xlocs.osdOf(xlocs.first().striping().objectOf(offset));
   }
 
   ObjectRequest request(Extent extent, ReplicaLocationList xlocs) {

@@ -6,7 +6,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.VolumeCommand;
@@ -163,9 +163,12 @@ public final class DataWriteBack {
       }
       return mayAskForVoucher;
     }
-    ReplicaLocation replica = target.xlocs().first();
-    List<ObjectRange> ranges = ObjectRange.of(replica.striping(), write.offset(), write.length());
-    for (Map.Entry<OsdId, Long> share : bytesByOsd(replica, ranges).entrySet()) {
+    if (!content.growth().admits(open, write.offset(), end)) {
+      return false;
+    }
+    ReplicaLocationList layout = target.xlocs();
+    List<ObjectRange> ranges = ObjectRange.of(layout.striping(), write.offset(), write.length());
+    for (Map.Entry<OsdId, Long> share : bytesByOsd(layout, ranges).entrySet()) {
       OsdDirtyDataLimit window = window(share.getKey());
       if (!window.admits(share.getValue()) || !hasAmpleSpace.test(share.getKey())) {
         return false;
@@ -180,7 +183,7 @@ public final class DataWriteBack {
             .source()
             .stage(
                 ranges,
-                replica.striping().objectSizeBytes(),
+                layout.striping().objectSizeBytes(),
                 memory,
                 journal.orElseThrow(),
                 content.mrc().mailbox());
@@ -212,9 +215,10 @@ public final class DataWriteBack {
         });
   }
 
-  private static Map<OsdId, Long> bytesByOsd(ReplicaLocation replica, List<ObjectRange> ranges) {
+  private static Map<OsdId, Long> bytesByOsd(ReplicaLocationList layout, List<ObjectRange> ranges) {
     Map<OsdId, Long> bytes = new LinkedHashMap<>();
-    ranges.forEach(r -> bytes.merge(replica.osdOf(r.object()), (long) r.length(), Long::sum));
+    ranges.forEach(
+        r -> bytes.merge(layout.osdOf(r.object()).store(), (long) r.length(), Long::sum));
     return bytes;
   }
 
@@ -237,8 +241,8 @@ public final class DataWriteBack {
         .thenApply(
             result -> {
               if (result instanceof Result.Ok<Integer>(Integer length)) {
-                ReplicaLocation replica = open.content().target().xlocs().first();
-                bytesByOsd(replica, ObjectRange.of(replica.striping(), offset, length))
+                ReplicaLocationList layout = open.content().target().xlocs();
+                bytesByOsd(layout, ObjectRange.of(layout.striping(), offset, length))
                     .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - startNanos));
               }
               return result;
@@ -294,7 +298,7 @@ public final class DataWriteBack {
   }
 
   OsdDirtyDataLimit window(OsdId osd) {
-    return windows.computeIfAbsent(osd, o -> new OsdDirtyDataLimit());
+    return windows.computeIfAbsent(osd.store(), o -> new OsdDirtyDataLimit());
   }
 
   boolean mayBuffer(long inode) {

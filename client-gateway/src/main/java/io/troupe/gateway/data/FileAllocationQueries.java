@@ -2,14 +2,16 @@ package io.troupe.gateway.data;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ErasureCode;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -21,6 +23,7 @@ import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Finds out which ranges of a file are allocated, and whether its OSDs have free space. */
 public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient mrc) {
@@ -40,9 +43,46 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
    * Whether the file's OSDs have that much free space, according to their last reports to the DIR.
    */
   public boolean hasFreeSpace(OpenInode open, long bytes) {
-    List<OsdId> osds = open.content().target().xlocs().first().osds();
-    long each = bytes / osds.size();
-    return osds.stream().allMatch(osd -> hasFreeSpace(osd, each / dataShards(osd)));
+    ReplicaLocationList layout = open.content().target().xlocs();
+    long size = open.content().sizeBytes();
+    return bytes <= 0
+        || layout.osds().stream()
+            .allMatch(
+                osd ->
+                    hasFreeSpace(
+                        osd,
+                        Math.min(bytes, layout.bytesOn(osd, size, size + bytes))
+                            / dataShards(osd)));
+  }
+
+  boolean layoutsGrow() {
+    return ClusterFeature.GROWING_LAYOUTS.isEnabled(cluster.view());
+  }
+
+  /** Whether this client's layout of the file is binding up to the offset. */
+  boolean isPlaced(OpenInode open, long end) {
+    return end <= open.content().placedBytes()
+        || (open.content().target().xlocs().spans().isEmpty() && !layoutsGrow());
+  }
+
+  /** Runs an action once the layout covers the known size, which another client may have raised. */
+  public <T> CompletionStage<Result<T>> withLayout(
+      OpenInode open, Supplier<CompletionStage<Result<T>>> action) {
+    long size = open.content().sizeBytes();
+    if (isPlaced(open, size)) {
+      return action.get();
+    }
+    int epoch = open.content().truncateEpoch();
+    long inode = open.file().inode();
+    return then(
+        mrc.about(inode)
+            .<AttributesAndLayout>ask(
+                open.file().partition(), r -> new VolumeCommand.Describe(inode, r)),
+        d -> {
+          open.content().applyDescription(d);
+          open.content().located(epoch, size);
+          return withLayout(open, action);
+        });
   }
 
   private static int dataShards(OsdId osd) {
@@ -59,12 +99,12 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
   }
 
   /** One full member makes a replica set refuse writes, unless that member is offline. */
-  private boolean hasFreeSpace(OsdId osd, long bytes) {
+  boolean hasFreeSpace(OsdId osd, long bytes) {
     ClusterView view = cluster.view();
     List<NodeId> nodes =
         osd.isSet()
             ? view.set(osd.set()).map(ReplicaSet::replicas).orElse(List.of())
-            : List.of(osd.node());
+            : List.of(osd.store().node());
     return nodes.stream()
         .flatMap(node -> view.service(node).stream())
         .filter(service -> service.online() || !osd.isSet())
@@ -73,12 +113,15 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
 
   /** Finds the next data or hole at or after an offset; ENXIO beyond the end of the file. */
   public CompletionStage<Result<Long>> seek(OpenInode open, long offset, boolean hole) {
+    return withLayout(open, () -> scan(open, offset, hole));
+  }
+
+  private CompletionStage<Result<Long>> scan(OpenInode open, long offset, boolean hole) {
     long size = open.content().sizeBytes();
     if (offset < 0 || offset >= size) {
       return failed(Errno.ENXIO, "offset is outside the file");
     }
-    SparseFileScanner sparseFileScanner =
-        holes(open.file(), open.content().target().xlocs().first(), size);
+    SparseFileScanner sparseFileScanner = holes(open.file(), open.content().target().xlocs(), size);
     return (hole ? sparseFileScanner.nextHole(offset) : sparseFileScanner.nextData(offset))
         .thenApply(
             found ->
@@ -106,7 +149,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
                   || d.xlocs().isEmpty()) {
                 return ok(size);
               }
-              return holes(file, d.xlocs().get().first(), size).allocatedBytes(PARTS_PER_STAT);
+              return holes(file, d.xlocs().get(), size).allocatedBytes(PARTS_PER_STAT);
             })
         .toCompletableFuture()
         .completeOnTimeout(
@@ -115,9 +158,9 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
             TimeUnit.MILLISECONDS);
   }
 
-  private SparseFileScanner holes(FileId file, ReplicaLocation replica, long sizeBytes) {
+  private SparseFileScanner holes(FileId file, ReplicaLocationList layout, long sizeBytes) {
     return new SparseFileScanner(
-        replica,
+        layout,
         sizeBytes,
         (osd, from) ->
             cluster.askReplica(osd, file, r -> new ReplicaCommand.FindExtents(from, r, false)));

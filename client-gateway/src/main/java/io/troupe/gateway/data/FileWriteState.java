@@ -3,7 +3,6 @@ package io.troupe.gateway.data;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -50,6 +49,13 @@ public final class FileWriteState {
 
   private final FlushSafetyRules rules;
   private ReplicaLocationList xlocs;
+
+  /** A size that the file had in this truncate epoch before the MRC returned the layout. */
+  private long locatedBytes;
+
+  /** The next version of the layout may place the objects from this offset on elsewhere. */
+  private long releasedFromBytes = Long.MAX_VALUE;
+
   private long sizeBytes;
   private int truncateEpoch;
 
@@ -140,6 +146,7 @@ public final class FileWriteState {
                         "inode " + d.attributes().inode() + " is not a regular file"));
     this.sizeBytes = d.attributes().sizeBytes();
     this.confirmedBytes = sizeBytes;
+    this.locatedBytes = sizeBytes;
     this.truncateEpoch = d.attributes().truncateEpoch();
     this.completedEpoch = d.truncatePending() ? truncateEpoch - 1 : truncateEpoch;
     this.readLimitBytes = readLimitOf(d);
@@ -230,6 +237,40 @@ public final class FileWriteState {
   /** Whether {@link #invalidateLocation} was called after the last description by the MRC. */
   boolean needsDescription() {
     return needsDescription;
+  }
+
+  // ---- the layout
+
+  /** Returns the offset up to which no growth of the layout changes the place of an object. */
+  long placedBytes() {
+    return Math.max(locatedBytes, Math.min(releasedFromBytes, xlocs.placedBytes()));
+  }
+
+  void applyLayout(ReplicaLocationList layout) {
+    if (layout.version() > xlocs.version()) {
+      long objects =
+          Math.ceilDiv(Math.min(writtenBytes(), placedBytes()), xlocs.striping().objectSizeBytes());
+      if (writesDone > 0
+          && layout.isSpread()
+          && !layout.endingAt(objects).equals(xlocs.endingAt(objects))) {
+        recordLoss(); // the MRC had forgotten this open, and another client has ended a span early
+      }
+      xlocs = layout;
+      releasedFromBytes = Long.MAX_VALUE;
+      target = newTarget();
+    }
+  }
+
+  void located(int epoch, long bytes) {
+    if (epoch == truncateEpoch) {
+      locatedBytes = Math.max(locatedBytes, bytes);
+    }
+  }
+
+  /** Gives up the places of all objects beyond this client's writes. */
+  void releaseUnwritten() {
+    long object = xlocs.striping().objectSizeBytes();
+    releasedFromBytes = Math.min(releasedFromBytes, Math.ceilDiv(writtenBytes(), object) * object);
   }
 
   // ---- buffered writes
@@ -335,7 +376,7 @@ public final class FileWriteState {
     return true;
   }
 
-  private long writtenBytes() {
+  long writtenBytes() {
     return Math.max(sizeBytes, inFlightEndOffset);
   }
 
@@ -506,7 +547,8 @@ public final class FileWriteState {
       readLimitBytes = readLimitOf(d);
       holesFromBytes = holesFrom(d);
     }
-    d.xlocs().filter(x -> x.version() > xlocs.version()).ifPresent(x -> xlocs = x);
+    d.xlocs().ifPresent(this::applyLayout);
+    located(d.attributes().truncateEpoch(), d.attributes().sizeBytes());
     needsDescription = false;
     target = newTarget();
   }
@@ -522,6 +564,7 @@ public final class FileWriteState {
       truncateEpoch = a.truncateEpoch();
       readLimitBytes = 0; // until the MRC returns a full description
       holesFromBytes = Long.MAX_VALUE;
+      locatedBytes = 0;
       mark.truncated();
       writtenRuns.truncate(0);
       sizeBytes = a.sizeBytes();
@@ -595,10 +638,7 @@ public final class FileWriteState {
 
   /** Returns the OSDs that have objects within the file's known size. */
   List<OsdId> osdsWithData() {
-    ReplicaLocation replica = xlocs.first();
-    long object = replica.striping().objectSizeBytes();
-    long columns = Math.min(replica.osds().size(), (sizeBytes + object - 1) / object);
-    return replica.osds().subList(0, (int) columns);
+    return xlocs.osdsBelow(sizeBytes);
   }
 
   /** A dead process has written to the file, so the next close has to reach all of its OSDs. */

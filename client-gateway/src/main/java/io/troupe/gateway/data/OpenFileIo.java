@@ -12,7 +12,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.volume.AttributesAndLayout;
@@ -47,7 +47,8 @@ public record OpenFileIo(
     UncommittedWriteReplayer writeReplayer,
     QuotaVoucherClient quotaVoucherClient,
     ReplayGracePeriod replayGrace,
-    PendingTruncateCheck truncateCheck) {
+    PendingTruncateCheck truncateCheck,
+    LayoutGrowthClient growth) {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFileIo.class);
 
   /** After this time, an append or a read of existing data proceeds without the MRC's reply. */
@@ -142,6 +143,9 @@ public record OpenFileIo(
     if (end > writeState.readLimitBytes()) {
       return then(
           refreshFromMrc(open, end), done -> readWithinKnownSize(open, offset, destination));
+    }
+    if (!growth.space().isPlaced(open, end)) {
+      return growth.space().withLayout(open, () -> readWithinKnownSize(open, offset, destination));
     }
     FileWriteState.Target t = writeState.target();
     // The length is that of this epoch, even if the client learns of a truncate during the read.
@@ -501,8 +505,11 @@ public record OpenFileIo(
       withVoucher(w, t.epoch(), end);
       return;
     }
-    Collection<OsdId> osds =
-        w.length() == 0 ? List.of() : osdsOf(t.xlocs().first(), offset, w.length());
+    if (!growth.admits(open, offset, offset + w.length())) {
+      attemptAfter(growth.extend(open, offset + w.length()), w);
+      return;
+    }
+    Collection<OsdId> osds = w.length() == 0 ? List.of() : osdsOf(t.xlocs(), offset, w.length());
     if (!open.content().beginWrite(osds, end)) {
       refreshAndRetry(w);
       return;
@@ -601,6 +608,10 @@ public record OpenFileIo(
       w.done().completeExceptionally(failure);
     } else if (result instanceof Result.Failed<Integer> f && f.errno() == Errno.EAGAIN) {
       refreshAndRetry(w); // The file was truncated or migrated.
+    } else if (result instanceof Result.Failed<Integer> f
+        && f.errno() == Errno.ENOSPC
+        && growth.startsObject(open, offset + w.length())) {
+      retryOnOtherOsds(w, t, offset, f);
     } else if (mayHaveMigrated(result)) {
       var unused =
           retryIfMigrated(
@@ -620,6 +631,23 @@ public record OpenFileIo(
     } else {
       w.done().complete(result);
     }
+  }
+
+  /** Repeats a write that has found an OSD full, if the layout has left that OSD. */
+  private void retryOnOtherOsds(
+      Write w, FileWriteState.Target t, long offset, Result.Failed<Integer> full) {
+    Collection<OsdId> tried = osdsOf(t.xlocs(), offset, w.length());
+    var unused =
+        growth
+            .leaveFullOsd(w.open(), offset + w.length())
+            .thenRun(
+                () -> {
+                  if (osdsOf(w.open().content().target().xlocs(), offset, w.length())
+                          .containsAll(tried)
+                      || !w.tries().again(() -> attempt(w))) {
+                    w.done().complete(full);
+                  }
+                });
   }
 
   private boolean endWrite(
@@ -702,7 +730,7 @@ public record OpenFileIo(
 
   /** Completes a pending truncate, with the same disk timeout as reads and writes. */
   private CompletionStage<Result<AttributesAndLayout>> finishTruncate(OpenInode open) {
-    List<OsdId> osds = open.content().target().xlocs().first().osds();
+    List<OsdId> osds = open.content().target().xlocs().osds();
     return mrc.ask(
         open.file(),
         FileCommand.FinishCut::new,
@@ -717,13 +745,13 @@ public record OpenFileIo(
         "file " + open.file() + " can have " + Attributes.MAX_SIZE_BYTES + " bytes at most");
   }
 
-  private static Collection<OsdId> osdsOf(ReplicaLocation replica, long offset, int length) {
-    if (replica.osds().size() == 1) {
-      return replica.osds();
+  private static Collection<OsdId> osdsOf(ReplicaLocationList layout, long offset, int length) {
+    if (layout.osds().size() == 1) {
+      return layout.osds();
     }
     Set<OsdId> osds = new HashSet<>();
-    for (ObjectRange r : ObjectRange.of(replica.striping(), offset, length)) {
-      osds.add(replica.osdOf(r.object()));
+    for (ObjectRange r : ObjectRange.of(layout.striping(), offset, length)) {
+      osds.add(layout.osdOf(r.object()));
     }
     return osds;
   }

@@ -40,6 +40,7 @@ public final class OpenInode {
   private final FlushStateMachine flushes;
   private final PerFileAppendQueue appendQueue = new PerFileAppendQueue();
   private final FileQuotaVoucher voucher;
+  private final LayoutGrowthClient.State growth = new LayoutGrowthClient.State();
   private final MetadataRefreshThrottle sizeRefresh = new MetadataRefreshThrottle();
 
   /** Throttles fetches of the data's location, which attributes do not include. */
@@ -404,5 +405,9 @@ public final class OpenInode {
   /** Whether the file is clean, and this client's writes and their size are on stable storage. */
   public boolean isStable() {
     return isClean() && !hasPendingSyncs() && unsyncedReport.isEmpty();
+  }
+
+  LayoutGrowthClient.State growth() {
+    return growth;
   }
 }

@@ -93,7 +93,7 @@ public record PendingTruncateCheck(
     FileWriteState.Target target = open.content().target();
     CompletableFuture<Result<Done>> ended = new CompletableFuture<>();
     CompletionStage<?> all = done();
-    for (OsdId osd : target.xlocs().first().osds()) {
+    for (OsdId osd : target.xlocs().osds()) {
       CompletionStage<Result<Boolean>> reply =
           cluster.askReplica(
               osd,

@@ -83,9 +83,10 @@ record PostMigrationWriteSyncer(ClusterRpcClient cluster, MetadataRpcClient mrc,
   private CompletionStage<Result<DataSyncReply>> askCurrentOsds(
       OpenInode open, ReplicaLocationList now, OsdId previousOsd) {
     CompletionStage<Result<DataSyncReply>> all = ok(DataSyncReply.UNKNOWN);
-    for (OsdId osd : now.first().osds()) {
+    for (OsdId osd : now.osds().stream().filter(o -> o.part() == previousOsd.part()).toList()) {
       CompletionStage<Result<DataSyncReply>> one =
-          cluster.askReplica(osd, open.file(), r -> new ReplicaCommand.SyncOf(previousOsd, r));
+          cluster.askReplica(
+              osd, open.file(), r -> new ReplicaCommand.SyncOf(previousOsd.store(), r));
       all = all.thenCombine(one, PostMigrationWriteSyncer::bestReply);
     }
     return all;

@@ -6,9 +6,10 @@ import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaExtents;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongBinaryOperator;
 
@@ -17,7 +18,7 @@ import java.util.function.LongBinaryOperator;
  * objects each. A search fetches at most {@link #MAX_PARTS} lists per OSD.
  */
 public record SparseFileScanner(
-    ReplicaLocation replica, long sizeBytes, ExtentSource extentSource) {
+    ReplicaLocationList layout, long sizeBytes, ExtentSource extentSource) {
   static final int MAX_PARTS = 64;
 
   /** The result of a search that finds nothing. */
@@ -30,7 +31,7 @@ public record SparseFileScanner(
   }
 
   private int objectBytes() {
-    return replica.striping().objectSizeBytes();
+    return layout.striping().objectSizeBytes();
   }
 
   private long start(ReplicaExtents.Extent e) {
@@ -45,7 +46,7 @@ public record SparseFileScanner(
   private CompletionStage<Result<Long>> queryAllColumns(
       ColumnQuery each, LongBinaryOperator combiner) {
     CompletionStage<Result<Long>> all = each.ask(0);
-    for (int c = 1; c < replica.osds().size(); c++) {
+    for (int c = 1; c < layout.osds().size(); c++) {
       all =
           all.thenCombine(
               each.ask(c),
@@ -72,7 +73,7 @@ public record SparseFileScanner(
       return ok(Math.max(offset, from * objectBytes()));
     }
     return then(
-        extentSource.extents(replica.osds().get(column), from),
+        extents(column, from),
         part -> {
           for (ReplicaExtents.Extent e : part.extents()) {
             if (start(e) + e.lengthBytes() > offset) {
@@ -92,14 +93,7 @@ public record SparseFileScanner(
    * long run of data it reports a hole of length zero, at which a search for data continues.
    */
   public CompletionStage<Result<Long>> nextHole(long offset) {
-    return queryAllColumns(
-        c -> {
-          long object = offset / objectBytes();
-          int width = replica.osds().size();
-          long first = object + Math.floorMod(c - object, width);
-          return nextHole(c, Math.max(offset, first * objectBytes()), MAX_PARTS);
-        },
-        Math::min);
+    return queryAllColumns(c -> nextHole(c, nextOffset(c, offset), MAX_PARTS), Math::min);
   }
 
   /**
@@ -112,13 +106,13 @@ public record SparseFileScanner(
       return ok(Math.min(at, sizeBytes));
     }
     return then(
-        extentSource.extents(replica.osds().get(column), at / objectBytes()),
+        extents(column, at / objectBytes()),
         part -> {
           long next = at;
           for (ReplicaExtents.Extent e : part.extents()) {
             long end = start(e) + e.lengthBytes();
             if (start(e) <= next && next < end) {
-              next = end % objectBytes() == 0 ? end + stripeGapBytes() : end;
+              next = nextOffset(column, end);
             }
           }
           return isLast(part) || next / objectBytes() < part.nextObject()
@@ -127,9 +121,17 @@ public record SparseFileScanner(
         });
   }
 
-  /** Returns the distance from the end of an object to the next object of its column. */
-  private long stripeGapBytes() {
-    return (replica.osds().size() - 1L) * objectBytes();
+  /** Returns the column's first offset at or after the given one. */
+  private long nextOffset(int column, long offset) {
+    long object = layout.nextObject(column, offset / objectBytes());
+    return object == NONE ? NONE : Math.max(offset, object * objectBytes());
+  }
+
+  /** Skips the parts that a file has only got for a greater size. */
+  private CompletionStage<Result<ReplicaExtents>> extents(int column, long from) {
+    return layout.isSpread() && nextOffset(column, from * objectBytes()) >= sizeBytes
+        ? ok(new ReplicaExtents(List.of(), NONE))
+        : extentSource.extents(layout.osds().get(column), from);
   }
 
   /** Returns the allocated size, or the file size if that would take too many requests. */
@@ -148,7 +150,7 @@ public record SparseFileScanner(
       return ok(NONE);
     }
     return then(
-        extentSource.extents(replica.osds().get(column), from),
+        extents(column, from),
         part -> {
           long more =
               sum + part.extents().stream().mapToLong(ReplicaExtents.Extent::lengthBytes).sum();

@@ -4,7 +4,7 @@ import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
@@ -232,10 +232,10 @@ public final class WriteJournalRecovery {
    */
   private boolean isAheadOfItsData(OpenInode open, WriteJournalEntry entry) {
     ObjectRequest request = entry.request(volume);
-    ReplicaLocation replica = open.content().target().xlocs().first();
+    ReplicaLocationList layout = open.content().target().xlocs();
     long offset = open.offsetOf(request);
     return request.truncateEpoch() == 0
-        && entry.osd().equals(replica.osdOf(request.object()))
+        && entry.osd().equals(layout.osdOf(request.object()))
         && offset >= entry.sizeBeforeBytes()
         && offset + request.lengthBytes() <= open.content().sizeBytes();
   }

@@ -20,6 +20,7 @@ import io.troupe.gateway.data.DataWriteBack;
 import io.troupe.gateway.data.FileAllocationQueries;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.LayoutGrowthClient;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.PendingTruncateCheck;
 import io.troupe.gateway.data.QuotaVoucherClient;
@@ -206,7 +207,14 @@ final class ClientVolumeComponents {
             writeReplayer,
             quotaVoucherClient,
             new ReplayGracePeriod(retry.timer()),
-            new PendingTruncateCheck(cluster, mrc, retry));
+            new PendingTruncateCheck(cluster, mrc, retry),
+            new LayoutGrowthClient(
+                space,
+                timer,
+                this::session,
+                () ->
+                    AsyncResultCombinators.map(
+                        volumeUsageCollector.statistics(), VolumeStatistics::freeBytes)));
     WriteBackDelegationView leases =
         new WriteBackDelegationAdapter(holder, metadataWriteBack, () -> takesDelegations);
     this.writeBack =

@@ -171,15 +171,14 @@ record FileHandleOperations(
     }
     return then(
         content.revalidateSize(open, offset),
-        refreshed -> allocate(open, offset, offset + length, keepsSize, clearsPrivileges));
+        refreshed ->
+            then(
+                content.growth().requireSpace(open, offset, offset + length),
+                _ -> allocate(open, offset + length, keepsSize, clearsPrivileges)));
   }
 
   private CompletionStage<Result<Done>> allocate(
-      OpenInode open, long offset, long end, boolean keepsSize, boolean clearsPrivileges) {
-    if (!space.hasFreeSpace(open, end - Math.max(offset, open.content().sizeBytes()))) {
-      return failed(
-          Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space");
-    }
+      OpenInode open, long end, boolean keepsSize, boolean clearsPrivileges) {
     return withoutPrivileges(
         open,
         clearsPrivileges,
@@ -261,8 +260,8 @@ record FileHandleOperations(
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush
-            .flush(open, level)
+        : space
+            .withLayout(open, () -> flush.flush(open, level))
             .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, idempotency));
   }
 

@@ -40,10 +40,7 @@ record FileScrubClient(
         s,
         d ->
             checkRemaining(
-                file,
-                d.xlocs().map(x -> x.first().osds()).orElse(List.of()),
-                0,
-                CheckedContent.NOTHING));
+                file, d.xlocs().map(x -> x.osds()).orElse(List.of()), 0, CheckedContent.NOTHING));
   }
 
   private CompletionStage<Result<CheckedContent>> checkRemaining(

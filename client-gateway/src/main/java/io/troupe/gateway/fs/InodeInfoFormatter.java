@@ -8,7 +8,6 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Redundancy;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
@@ -91,30 +90,31 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
     line(out, "epoch", a.truncateEpoch() + (d.truncatePending() ? " (truncate pending)" : ""));
     line(out, "view", Integer.toString(xlocs.version()));
     List<CompletableFuture<String>> parts = new ArrayList<>();
-    for (ReplicaLocation replica : xlocs.replicas()) {
-      int width = replica.striping().width();
-      String columns = replica.osds().getFirst().isSet() ? "replica sets" : "OSDs";
-      line(
-          out,
-          "objects",
-          "of %d bytes, %s"
-              .formatted(
-                  replica.striping().objectSizeBytes(),
-                  width == 1 ? "not striped" : "striped over " + width + " " + columns));
-      replica.osds().stream()
-          .filter(OsdId::isSet)
-          .flatMap(osd -> ReplicaSet.codeOf(osd.set()).stream())
-          .distinct()
-          .forEach(
-              code ->
-                  line(
-                      out,
-                      "code",
-                      code
-                          + "; the set's OSDs hold the index and new data, and shards may be on any OSD"));
-      for (OsdId osd : replica.osds()) {
-        parts.add(osdLine.apply(new FileId(volume, a.inode()), osd).toCompletableFuture());
-      }
+    if (xlocs.isSpread()) {
+      line(out, "spans", xlocs.spans().size() + ", up to byte " + xlocs.placedBytes());
+    }
+    long width = xlocs.osds().stream().map(OsdId::store).distinct().count();
+    String columns = xlocs.osds().getFirst().isSet() ? "replica sets" : "OSDs";
+    line(
+        out,
+        "objects",
+        "of %d bytes, %s"
+            .formatted(
+                xlocs.striping().objectSizeBytes(),
+                width == 1 ? "not striped" : "striped over " + width + " " + columns));
+    xlocs.osds().stream()
+        .filter(OsdId::isSet)
+        .flatMap(osd -> ReplicaSet.codeOf(osd.set()).stream())
+        .distinct()
+        .forEach(
+            code ->
+                line(
+                    out,
+                    "code",
+                    code
+                        + "; the set's OSDs hold the index and new data, and shards may be on any OSD"));
+    for (OsdId osd : xlocs.osds()) {
+      parts.add(osdLine.apply(new FileId(volume, a.inode()), osd).toCompletableFuture());
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -139,7 +139,9 @@ record InodeInfoFormatter(ClusterRpcClient cluster, MetadataRpcClient mrc, Volum
   }
 
   private String location(OsdId osd) {
-    return osd.isSet() ? members(osd) : "osd " + osd + "  " + nodeStatus(osd.node());
+    return osd.isSet()
+        ? members(osd)
+        : "osd " + osd.store() + "  " + nodeStatus(osd.store().node());
   }
 
   /** Lists the members of a replica set. */

@@ -499,7 +499,7 @@ record MountProcessTakeover(
                 boolean isDirty = recovery.adopt(open) || !open.isClean();
                 if (isDirty || file.written().isPresent()) {
                   open.content().inheritUnsynced();
-                  open.content().target().xlocs().first().osds().stream()
+                  open.content().target().xlocs().osds().stream()
                       .filter(connected::add)
                       .forEach(writeBack::connect);
                 }

@@ -6,7 +6,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.gateway.data.FileFlusher;
@@ -77,8 +77,8 @@ record ServerSideCopyClient(
 
   private CompletionStage<Result<Long>> requestCopy(
       OpenInode from, long fromOffset, OpenInode to, long toOffset, long length) {
-    ReplicaLocation location = to.content().target().xlocs().first();
-    OsdId osd = location.osdOf(toOffset / location.striping().objectSizeBytes());
+    ReplicaLocationList location = to.content().target().xlocs();
+    OsdId osd = location.osdOf(toOffset / location.striping().objectSizeBytes()).store();
     long endNanos = timer.nanos() + MAX_DURATION.toNanos();
     long until = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(START_DEADLINE));
     CompletionStage<Result<Long>> answer =

@@ -109,7 +109,7 @@ final class VolumeUsageCollector {
   }
 
   /** Returns the usage and free space of the whole volume. */
-  private CompletionStage<Result<VolumeStatistics>> statistics() {
+  CompletionStage<Result<VolumeStatistics>> statistics() {
     CompletionStage<Result<List<VolumeUsage>>> s =
         partitionBroadcaster
             .askAll(this::usageOf)

@@ -51,7 +51,7 @@ public record CapabilityAttachingObjectIo(
               ? PermissionBits.READ
               : PermissionBits.WRITE;
       return io.capabilities
-          .get(request.file(), request.snapshot(), right, request.viewVersion())
+          .get(request.file().whole(), request.snapshot(), right, request.viewVersion())
           .thenCompose(
               found ->
                   switch (found) {
@@ -77,12 +77,13 @@ public record CapabilityAttachingObjectIo(
     private CompletionStage<Result<ObjectIoResult>> presentAndSend(
         HeldCapabilities.CachedCapability cachedCapability) {
       boolean isForCache = request.target() instanceof ObjectTarget.Cache;
-      if (!isForCache && !cachedCapability.capability().osds().contains(osd)) {
+      OsdId part = osd.inPart(request.file().part());
+      if (!isForCache && !cachedCapability.capability().osds().contains(part)) {
         return failed(Errno.EAGAIN, "the file's data was migrated from OSD " + osd);
       }
       HeldCapabilities.Recipient recipient =
           new HeldCapabilities.Recipient(
-              isForCache ? Optional.empty() : Optional.of(osd), io.cluster.nodeOf(osd));
+              isForCache ? Optional.empty() : Optional.of(part), io.cluster.nodeOf(osd));
       if (cachedCapability.presentedTo().contains(recipient)) {
         return send(cachedCapability, recipient);
       }

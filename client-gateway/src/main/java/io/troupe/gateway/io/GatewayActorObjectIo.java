@@ -11,12 +11,18 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** Sends requests outside a gateway actor, and delivers the OSDs' replies to the actor. */
+/**
+ * Sends requests outside a gateway actor, and delivers the OSDs' replies to the actor. Inside the
+ * actor an {@link OsdId} names the part of a file; outside, the file id does.
+ */
 record GatewayActorObjectIo(ObjectIo delegate, GatewayMailbox mailbox, Timer timer)
     implements ObjectIo {
   @Override
   public CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
+    if (osd.part() != 0) {
+      return transfer(osd.store(), request.inPart(osd.part()), memory, timeout);
+    }
     if (BatchingObjectIo.collects(request)) {
       return mailbox.pipeIn(delegate.transfer(osd, request, memory, timeout));
     }
@@ -34,6 +40,6 @@ record GatewayActorObjectIo(ObjectIo delegate, GatewayMailbox mailbox, Timer tim
 
   @Override
   public boolean isAlive(OsdId osd) {
-    return delegate.isAlive(osd);
+    return delegate.isAlive(osd.store());
   }
 }

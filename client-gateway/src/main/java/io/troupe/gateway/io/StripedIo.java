@@ -7,7 +7,6 @@ import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
@@ -76,18 +75,16 @@ public final class StripedIo {
       MemorySegment memory,
       PartObserver observer) {
     int length = (int) memory.byteSize();
-    ReplicaLocation replica = xlocs.first();
-    List<ObjectRange> ranges = ObjectRange.of(replica.striping(), offset, length);
+
+    List<ObjectRange> ranges = ObjectRange.of(xlocs.striping(), offset, length);
     if (ranges.size() == 1) {
-      return transferPart(
-          kind, file, xlocs, truncateEpoch, replica, ranges.getFirst(), memory, observer);
+      return transferPart(kind, file, xlocs, truncateEpoch, ranges.getFirst(), memory, observer);
     }
     List<CompletableFuture<Result<Integer>>> parts = new ArrayList<>(ranges.size());
     for (ObjectRange r : ranges) {
       MemorySegment part = memory.asSlice(r.offsetInRange(), r.length());
       parts.add(
-          transferPart(kind, file, xlocs, truncateEpoch, replica, r, part, observer)
-              .toCompletableFuture());
+          transferPart(kind, file, xlocs, truncateEpoch, r, part, observer).toCompletableFuture());
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .thenApply(
@@ -128,7 +125,7 @@ public final class StripedIo {
                     new ObjectExtent(r.object(), r.offsetInObject(), r.length()),
                     new ObjectRequest.Append(
                         writer, number, r.offsetInRange(), length, striping.objectSizeBytes())),
-                xlocs.first().osdOf(r.object()),
+                xlocs.osdOf(r.object()),
                 memory.asSlice(r.offsetInRange(), r.length()),
                 observer);
     CompletionStage<Result<Long>> first = append.apply(ranges.getFirst());
@@ -198,7 +195,7 @@ public final class StripedIo {
               .inSnapshot(snapshot);
       parts.add(
           map(
-              objects.transfer(xlocs.first().osdOf(r.object()), request, part),
+              objects.transfer(xlocs.osdOf(r.object()), request, part),
               read -> {
                 part.asSlice(read.bytes()).fill((byte) 0);
                 unwritten.onReply(request, read);
@@ -230,11 +227,10 @@ public final class StripedIo {
       FileId file,
       ReplicaLocationList xlocs,
       int truncateEpoch,
-      ReplicaLocation replica,
       ObjectRange range,
       MemorySegment memory,
       PartObserver observer) {
-    OsdId osd = replica.osdOf(range.object());
+    OsdId osd = xlocs.osdOf(range.object());
     ObjectRequest request =
         ObjectRequest.of(
             kind,

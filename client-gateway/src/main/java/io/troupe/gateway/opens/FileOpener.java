@@ -324,7 +324,9 @@ public final class FileOpener implements WriteBackOpenCounts {
         opens.beginOpen(partitionOf(inode), OptionalLong.of(inode));
     CompletionStage<Result<AttributesAndLayout>> s =
         mrc.about(inode)
-            .once(partitionOf(inode), r -> new VolumeCommand.OpenFile(inode, opens.session(), r));
+            .once(
+                partitionOf(inode),
+                r -> new VolumeCommand.OpenFile(inode, opens.session(), r, true));
     return counted(pendingOpen, s, d -> d);
   }
 

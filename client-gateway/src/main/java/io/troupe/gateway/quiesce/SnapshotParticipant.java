@@ -134,7 +134,7 @@ public final class SnapshotParticipant {
       @Override
       public CompletionStage<Result<ObjectIoResult>> transfer(
           OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout) {
-        return informed.contains(osd)
+        return informed.contains(osd.store())
                 || request.kind() == ObjectRequest.Kind.READ
                 || !rules.contains(SnapshotSafetyRule.WAIT_FOR_UNINFORMED_STORES)
             ? next.transfer(osd, request, memory, timeout)

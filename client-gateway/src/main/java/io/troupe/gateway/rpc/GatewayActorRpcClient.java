@@ -53,7 +53,7 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
   @Override
   public <T> CompletionStage<Result<T>> askReplica(
       OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
-    return mailbox.pipeIn(delegate.askReplica(osd, file, command));
+    return mailbox.pipeIn(delegate.askReplica(osd.store(), file.inPart(osd.part()), command));
   }
 
   @Override
@@ -62,7 +62,8 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
       FileId file,
       Function<ActorRef<Result<T>>, ReplicaCommand> command,
       Duration limit) {
-    return mailbox.pipeIn(delegate.askReplica(osd, file, command, limit));
+    return mailbox.pipeIn(
+        delegate.askReplica(osd.store(), file.inPart(osd.part()), command, limit));
   }
 
   @Override
@@ -73,22 +74,22 @@ public record GatewayActorRpcClient(ClusterRpcClient delegate, GatewayMailbox ma
 
   @Override
   public Optional<NodeId> nodeOf(OsdId osd) {
-    return delegate.nodeOf(osd);
+    return delegate.nodeOf(osd.store());
   }
 
   @Override
   public List<NodeId> nodesOf(OsdId osd) {
-    return delegate.nodesOf(osd);
+    return delegate.nodesOf(osd.store());
   }
 
   @Override
   public void refused(OsdId osd, NodeId refusingNode) {
-    delegate.refused(osd, refusingNode);
+    delegate.refused(osd.store(), refusingNode);
   }
 
   @Override
   public void asked(OsdId osd, NodeId node, boolean refused) {
-    delegate.asked(osd, node, refused);
+    delegate.asked(osd.store(), node, refused);
   }
 
   @Override

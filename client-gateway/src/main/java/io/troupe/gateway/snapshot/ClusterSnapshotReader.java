@@ -7,6 +7,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -142,7 +143,7 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
     return Optional.of(file)
         .filter(inode -> inode.attributes().sizeBytes() > 0)
         .flatMap(inode -> inode.layout().xlocs())
-        .flatMap(xlocs -> xlocs.first().osds().stream().filter(stores).findFirst());
+        .flatMap(xlocs -> xlocs.osds().stream().map(OsdId::store).filter(stores).findFirst());
   }
 
   private static FsException offline(String consequence, OsdId store) {
@@ -173,7 +174,9 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
   }
 
   private void cacheLayout(SnapshotInodeChange change, long requestedNanos) {
-    change.value().ifPresent(inode -> data.layouts().put(inode.layout(), requestedNanos));
+    change
+        .value()
+        .ifPresent(inode -> data.layouts().put(info.number(), inode.layout(), requestedNanos));
   }
 
   @Override
@@ -262,10 +265,12 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
     if (file.layout().xlocs().isEmpty()) {
       return Collections.emptyIterator();
     }
-    StripingPolicy striping = file.layout().xlocs().get().first().striping();
+    ReplicaLocationList layout = file.layout().xlocs().get();
+    StripingPolicy striping = layout.striping();
     long objects = Math.ceilDiv(file.attributes().sizeBytes(), striping.objectSizeBytes());
     List<Iterator<Long>> columns = new ArrayList<>();
-    for (int column = 0; column < Math.min(striping.width(), objects); column++) {
+    for (OsdId part : layout.osdsBelow(file.attributes().sizeBytes())) {
+      int column = layout.osds().indexOf(part);
       columns.add(
           new PrefetchingPageIterator<>(
               objectPage(file.attributes().inode(), since, column, 0, objects)));

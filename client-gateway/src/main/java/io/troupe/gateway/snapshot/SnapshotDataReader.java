@@ -183,10 +183,10 @@ public final class SnapshotDataReader {
         layouts.get(snapshot, file.inode()),
         xlocs ->
             new SparseFileScanner(
-                xlocs.first(),
+                xlocs,
                 file.sizeBytes(),
                 (osd, from) ->
-                    extents(snapshot, 0, file.inode(), xlocs.first().osds().indexOf(osd), from)));
+                    extents(snapshot, 0, file.inode(), xlocs.osds().indexOf(osd), from)));
   }
 
   /** Lists extents of one column of the stripe; see {@link ReplicaCommand.FindSnapshotExtents}. */
@@ -198,7 +198,7 @@ public final class SnapshotDataReader {
         xlocs ->
             rpc.cluster()
                 .<ReplicaExtents>askReplica(
-                    xlocs.first().osds().get(column),
+                    xlocs.osds().get(column),
                     new FileId(rpc.volume(), inode),
                     r -> new ReplicaCommand.FindSnapshotExtents(snapshot, since, fromObject, r))
                 .thenApply(

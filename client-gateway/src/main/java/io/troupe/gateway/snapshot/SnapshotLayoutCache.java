@@ -14,8 +14,8 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Caches where the data of files in snapshots is stored. All snapshots of a file have the same
- * location. No open protects a read of a snapshot, and an OSD eventually forgets that a file has
- * migrated away, so a location expires. Thread-safe.
+ * location, but a layout may grow before the next snapshot. No open protects a read of a snapshot,
+ * and an OSD eventually forgets that a file has migrated away, so a location expires. Thread-safe.
  */
 final class SnapshotLayoutCache {
   /** Stays below a minute, even when added to the timeout of a request to an OSD. */
@@ -27,7 +27,7 @@ final class SnapshotLayoutCache {
   /** Covers the files that a backup has scanned but not yet read. */
   private static final int MAX_ENTRIES = 65_536;
 
-  private record Cached(ReplicaLocationList xlocs, long requestedNanos) {}
+  private record Cached(int snapshot, ReplicaLocationList xlocs, long requestedNanos) {}
 
   private final SnapshotRpcClient rpc;
   private final SequencedMap<Long, Cached> entries = new LinkedHashMap<>();
@@ -42,7 +42,7 @@ final class SnapshotLayoutCache {
 
   /** Returns a recent location of a regular file; ESTALE if the MRC no longer has the snapshot. */
   CompletionStage<Result<ReplicaLocationList>> get(int snapshot, long inode) {
-    return find(inode)
+    return find(snapshot, inode)
         .map(AsyncResultCombinators::ok)
         .orElseGet(
             () ->
@@ -65,23 +65,24 @@ final class SnapshotLayoutCache {
     return AsyncResultCombinators.map(
         rpc.<AttributesAndLayout>readAt(snapshot, inode, r -> new VolumeCommand.Describe(inode, r)),
         layout -> {
-          put(layout, now);
+          put(snapshot, layout, now);
           return layout;
         });
   }
 
-  private synchronized Optional<ReplicaLocationList> find(long inode) {
+  private synchronized Optional<ReplicaLocationList> find(int snapshot, long inode) {
     return Optional.ofNullable(entries.get(inode))
-        .filter(cached -> !isOlder(cached, MAX_AGE))
+        .filter(cached -> cached.snapshot() >= snapshot && !isOlder(cached, MAX_AGE))
         .map(Cached::xlocs);
   }
 
-  synchronized void put(AttributesAndLayout layout, long requestedNanos) {
+  synchronized void put(int snapshot, AttributesAndLayout layout, long requestedNanos) {
     layout
         .xlocs()
         .ifPresent(
             xlocs ->
-                entries.putLast(layout.attributes().inode(), new Cached(xlocs, requestedNanos)));
+                entries.putLast(
+                    layout.attributes().inode(), new Cached(snapshot, xlocs, requestedNanos)));
     if (entries.size() > MAX_ENTRIES) {
       entries.pollFirstEntry();
     }

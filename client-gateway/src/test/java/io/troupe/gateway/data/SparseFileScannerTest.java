@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaExtents;
@@ -28,8 +29,9 @@ class SparseFileScannerTest {
     return answer.toCompletableFuture().join();
   }
 
-  private static ReplicaLocation location(int width) {
-    return new ReplicaLocation(new StripingPolicy(OBJECT, width), OSDS.subList(0, width));
+  private static ReplicaLocationList location(int width) {
+    return new ReplicaLocationList(
+        1, List.of(new ReplicaLocation(new StripingPolicy(OBJECT, width), OSDS.subList(0, width))));
   }
 
   /** Simulates OSDs whose replies cover three objects each, and sometimes contain no extent. */

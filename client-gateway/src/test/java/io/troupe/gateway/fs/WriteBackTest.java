@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.SiteDistances;
 import io.troupe.actors.directory.SiteTopology;
@@ -19,9 +20,11 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.data.DataWriteBack;
 import io.troupe.gateway.data.DataWriteBackSafetyRule;
+import io.troupe.gateway.data.FileAllocationQueries;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.LayoutGrowthClient;
 import io.troupe.gateway.data.OpenFileIo;
 import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.PendingTruncateCheck;
@@ -97,7 +100,14 @@ final class WriteBackTest {
               writeReplayer,
               new QuotaVoucherClient(() -> false, mrc, sim, Optional.empty()),
               new ReplayGracePeriod(sim),
-              new PendingTruncateCheck(cluster, mrc, retry)),
+              new PendingTruncateCheck(cluster, mrc, retry),
+              new LayoutGrowthClient(
+                  new FileAllocationQueries(cluster, mrc),
+                  sim,
+                  () -> {
+                    throw new AssertionError("no layout grows");
+                  },
+                  () -> AsyncResultCombinators.ok(0L))),
           memory,
           leases,
           osd -> hasSpace,

@@ -270,7 +270,7 @@ final class BoundedStalenessReaderTest {
     time.waits = true;
 
     CompletionStage<Result<AttributesAndLayout>> opened =
-        mrc.once(PARTITION, r -> new VolumeCommand.OpenFile(7, session(), r));
+        mrc.once(PARTITION, r -> new VolumeCommand.OpenFile(7, session(), r, true));
     CompletionStage<Result<Done>> removed =
         mrc.once(PARTITION, r -> new VolumeCommand.Unlink(1, Name.of("a"), r));
 

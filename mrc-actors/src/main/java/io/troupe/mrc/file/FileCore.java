@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The logic of a {@link FileEntity}, without the actor. The steps of truncates and migrations run
- * one after the other, in the order of their requests, and unfinished ones are repeated without a
- * request. Lock updates do not wait in that queue.
+ * The logic of a {@link FileEntity}, without the actor. The steps of truncates, growth and
+ * migrations run one after the other, in the order of their requests, and unfinished ones are
+ * repeated without a request. Lock updates do not wait in that queue.
  *
  * <p>Single-threaded. A step continues on other threads, and reports its end in a message.
  */
@@ -76,6 +76,7 @@ final class FileCore {
   private final FileServices services;
   private final TruncateCoordinator truncates;
   private final Migrations migrations;
+  private final LayoutGrower grower;
   private final Deque<Queued> waiting = new ArrayDeque<>();
   private final Set<Retry> scheduled = EnumSet.noneOf(Retry.class);
   private Optional<MultiClientLockArbiter> locks = Optional.empty();
@@ -87,7 +88,8 @@ final class FileCore {
   private boolean isBusy;
   private boolean isStopping;
 
-  FileCore(TruncateCoordinator truncates, Migrations migrations) {
+  FileCore(TruncateCoordinator truncates, Migrations migrations, LayoutGrower.Stores stores) {
+    this.grower = new LayoutGrower(truncates, stores);
     this.file = truncates.file();
     this.services = truncates.peers();
     this.truncates = truncates;
@@ -187,7 +189,7 @@ final class FileCore {
     switch (command) {
       case FileCommand.Truncate c ->
           run(
-              truncates.begin(c),
+              grower.beforeTruncate(c, state).thenCompose(_ -> truncates.begin(c)),
               r -> new TruncateEnded(r, false),
               r -> c.replyTo().tell(TruncateCoordinator.clientReply(r)));
       case FileCommand.FinishCut c ->
@@ -207,6 +209,7 @@ final class FileCore {
         unreported = Optional.empty();
       }
       case Retry.MIGRATION -> state.migration().ifPresent(this::continueMigration);
+      case FileCommand.Grow c -> run(grower.grow(c, state.migration()), c.replyTo());
       case FileCommand.MoveFrom c -> run(migrations.migrateFrom(c.osd()), c.replyTo());
       case FileCommand.Rebalance c ->
           run(migrations.rebalance(c.from(), c.to(), c.bytes()), c.replyTo());

@@ -99,8 +99,10 @@ public final class FileEntity extends DurableStateBehavior<FileCommand, FileStat
                       entities.<Result<Done>>ask(
                           r -> new DirServiceCommand.MakeSets(file.volume(), replicas, width, r),
                           timeout.dividedBy(2)));
+          var stores =
+              new ClusterViewSpanStores(file, migrations.dirViewCache(), migrations.placement());
           FileEntity entity =
-              new FileEntity(file, new FileCore(truncates, migrations), masterEpoch);
+              new FileEntity(file, new FileCore(truncates, migrations, stores), masterEpoch);
           return Behaviors.intercept(() -> entity.new StashGuard(), entity);
         });
   }

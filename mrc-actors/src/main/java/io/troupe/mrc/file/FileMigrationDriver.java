@@ -8,7 +8,6 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
@@ -98,7 +97,7 @@ record FileMigrationDriver(
         .exceptionally(
             e ->
                 Result.failed(
-                    Errno.EAGAIN, "OSD " + osd + " of " + file.file() + " is unreachable"))
+                    Errno.EAGAIN, "OSD " + osd.store() + " of " + file.file() + " is unreachable"))
         .thenApply(TruncateCoordinator::busyAsRetry);
   }
 
@@ -117,7 +116,10 @@ record FileMigrationDriver(
   private record PlacementGoal(
       int copies, Optional<OsdId> only, Optional<Supplier<List<Candidate>>> targets) {
     boolean isReached(PlacementCandidates candidates, OsdId osd) {
-      return only.isPresent() ? !only.get().equals(osd) : candidates.satisfies(osd, copies);
+      // A drain vacates all parts on its OSD, whereas the balancer has measured one part.
+      return only.isPresent()
+          ? !only.get().equals(osd) && (targets.isPresent() || !only.get().equals(osd.store()))
+          : candidates.satisfies(osd.store(), copies);
     }
   }
 
@@ -212,7 +214,7 @@ record FileMigrationDriver(
       PlacementGoal goal, ReplicaLocationList xlocs, long sizeBytes) {
     PlacementCandidates candidates = candidates();
     ClusterView view = candidates.view();
-    List<OsdId> osds = xlocs.first().osds();
+    List<OsdId> osds = xlocs.osds();
     if (osds.stream().anyMatch(o -> o.isSet() && view.set(o.set()).isEmpty())) {
       return failed(Errno.EAGAIN, "this MRC does not know the file's replica set yet");
     }
@@ -223,15 +225,13 @@ record FileMigrationDriver(
     }
     int copies = goal.copies();
     if (!candidates.placement().isEmpty() && candidates.lacksSets(copies)) {
-      return createSets(copies, osds.size());
+      return createSets(copies, xlocs.striping().width());
     }
     OsdId from = left.getFirst();
     return requestMove(from, Optional.empty())
         .thenCompose(
             status ->
-                isStartedOrFailed(status)
-                    ? done(status)
-                    : start(goal, from, xlocs.first(), sizeBytes))
+                isStartedOrFailed(status) ? done(status) : start(goal, from, xlocs, sizeBytes))
         .thenCompose(
             status ->
                 switch (status) {
@@ -246,14 +246,14 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<FileMigrationProgress>> start(
-      PlacementGoal goal, OsdId from, ReplicaLocation now, long sizeBytes) {
+      PlacementGoal goal, OsdId from, ReplicaLocationList now, long sizeBytes) {
     if (goal.targets().isEmpty()) {
       return requiredBytes(from, now, goal.copies(), sizeBytes)
           .thenCompose(
               bytes -> begin(from, now, candidates().list(goal.copies()), bytes, Map.of()));
     }
     List<Candidate> targets = goal.targets().get().get();
-    return targets.stream().allMatch(c -> now.osds().contains(c.osd()))
+    return targets.stream().allMatch(c -> now.has(c.osd().inPart(from.part())))
         ? failed(Errno.ENOSPC, "no suitable OSD or replica set has room for the file")
         : begin(from, now, targets, 0, Map.of());
   }
@@ -284,8 +284,8 @@ record FileMigrationDriver(
 
   /** Returns an upper bound of the space needed, or the exact amount if no OSD has that much. */
   private CompletionStage<Long> requiredBytes(
-      OsdId from, ReplicaLocation now, int copies, long sizeBytes) {
-    long upperBound = sizeBytes / now.osds().size() + now.striping().objectSizeBytes();
+      OsdId from, ReplicaLocationList now, int copies, long sizeBytes) {
+    long upperBound = now.bytesOn(from, 0, sizeBytes) + now.striping().objectSizeBytes();
     if (candidates().list(copies).stream().anyMatch(c -> c.freeBytes() > upperBound)) {
       return done(upperBound);
     }
@@ -309,11 +309,12 @@ record FileMigrationDriver(
    */
   private CompletionStage<Result<FileMigrationProgress>> begin(
       OsdId from,
-      ReplicaLocation now,
+      ReplicaLocationList now,
       List<Candidate> targets,
       long requiredBytes,
       Map<OsdId, Result<FileMigrationProgress>> refused) {
-    List<Candidate> all = targets.stream().filter(c -> !now.osds().contains(c.osd())).toList();
+    List<Candidate> all =
+        targets.stream().filter(c -> !now.has(c.osd().inPart(from.part()))).toList();
     if (all.isEmpty()) {
       return failed(Errno.EAGAIN, "no other OSD is available for the file");
     }
@@ -338,11 +339,12 @@ record FileMigrationDriver(
                           + " to"));
     }
     StripingPolicy unstriped = new StripingPolicy(now.striping().objectSizeBytes(), 1);
-    return switch (RendezvousPlacement.place(unstriped, others, file.file().inode())) {
+    return switch (RendezvousPlacement.place(
+        unstriped, others, file.file().inPart(from.part()).inode())) {
       case Result.Failed<ReplicaLocationList> f -> done(f.as());
       case Result.Ok<ReplicaLocationList>(ReplicaLocationList x) -> {
         OsdId to = x.first().osds().getFirst();
-        yield requestMove(to, Optional.empty())
+        yield requestMove(to.inPart(from.part()), Optional.empty())
             .thenCompose(
                 status -> {
                   if (status instanceof Result.Ok<FileMigrationProgress>(FileMigrationProgress m)

@@ -43,6 +43,8 @@ public record FileState(
               truncateEpoch,
               pendingTruncate,
               migration);
+      case FileStateChange.Grown grown ->
+          new FileState(Optional.of(grown.layout()), truncateEpoch, pendingTruncate, migration);
       case FileStateChange.MigrationSet(OptionalInt goal) -> withMigration(goal);
     };
   }

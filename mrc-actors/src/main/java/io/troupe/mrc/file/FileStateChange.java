@@ -3,9 +3,12 @@ package io.troupe.mrc.file;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -33,6 +36,16 @@ sealed interface FileStateChange<R> {
     @Override
     public VolumeCommand toCommand(long inode, ActorRef<Result<FileLocationUpdateAck>> replyTo) {
       return new VolumeCommand.Relocate(inode, layoutVersion, from, to, replyTo);
+    }
+  }
+
+  /** The layout has grown; see {@link VolumeCommand.SetLayout}. */
+  record Grown(
+      ReplicaLocationList layout, int truncateEpoch, Optional<ActorRef<SessionEvent>> releasedBy)
+      implements FileStateChange<ReplicaLocationList> {
+    @Override
+    public VolumeCommand toCommand(long inode, ActorRef<Result<ReplicaLocationList>> replyTo) {
+      return new VolumeCommand.SetLayout(inode, layout, truncateEpoch, releasedBy, replyTo);
     }
   }
 

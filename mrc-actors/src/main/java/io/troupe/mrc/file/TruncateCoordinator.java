@@ -5,7 +5,6 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
@@ -162,7 +161,7 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
                 truncation instanceof Result.Ok<AttributesAndLayout> ? truncation : described);
   }
 
-  private CompletionStage<Result<AttributesAndLayout>> finishIfPending(
+  CompletionStage<Result<AttributesAndLayout>> finishIfPending(
       Result<AttributesAndLayout> described) {
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.pendingCut().isPresent()) {
@@ -181,30 +180,28 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
   private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
       AttributesAndLayout d, PendingTruncate truncation, int nextEpoch) {
     List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
-    for (ReplicaLocation replica : d.xlocs().map(ReplicaLocationList::replicas).orElse(List.of())) {
-      for (OsdId osd : replica.osds()) {
-        CompletionStage<Result<Done>> answer =
-            peers.askReplica(
-                osd,
-                file,
-                (ActorRef<Result<Done>> r) ->
-                    new ReplicaCommand.Truncate(
-                        truncation.truncateEpoch(),
-                        truncation.sizeBytes(),
-                        replica,
-                        r,
-                        0,
-                        nextEpoch),
-                timeout.dividedBy(STEPS));
-        answers.add(
-            answer
-                .exceptionally(
-                    e ->
-                        Result.failed(
-                            Errno.EAGAIN, "OSD " + osd + " of " + file + " is unreachable"))
-                .thenApply(TruncateCoordinator::busyAsRetry)
-                .toCompletableFuture());
-      }
+    for (OsdId osd : d.xlocs().map(ReplicaLocationList::osds).orElse(List.of())) {
+      CompletionStage<Result<Done>> answer =
+          peers.askReplica(
+              osd,
+              file,
+              (ActorRef<Result<Done>> r) ->
+                  new ReplicaCommand.Truncate(
+                      truncation.truncateEpoch(),
+                      truncation.sizeBytes(),
+                      d.xlocs().orElseThrow().first(),
+                      r,
+                      0,
+                      nextEpoch),
+              timeout.dividedBy(STEPS));
+      answers.add(
+          answer
+              .exceptionally(
+                  e ->
+                      Result.failed(
+                          Errno.EAGAIN, "OSD " + osd.store() + " of " + file + " is unreachable"))
+              .thenApply(TruncateCoordinator::busyAsRetry)
+              .toCompletableFuture());
     }
     return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
         .thenApply(

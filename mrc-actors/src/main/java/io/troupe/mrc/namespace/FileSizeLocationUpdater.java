@@ -135,6 +135,16 @@ public record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime n
     return Result.ok(r.attributes());
   }
 
+  /** Describes a file as the batch has it. */
+  public Result<AttributesAndLayout> describe(long inode) {
+    return NamespaceReader.existing(tables, inode).map(InodeRecord::describe);
+  }
+
+  /** Replaces the layout of an existing file. */
+  public void setLayout(long inode, ReplicaLocationList layout) {
+    tables.putWithoutRecall(tables.inode(inode).orElseThrow().locatedAt(layout));
+  }
+
   Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
     Optional<InodeRecord> retained = tables.retained(inode);
     Result<InodeRecord> found =

@@ -123,6 +123,24 @@ public final class NamespaceReader {
     return tables.inode(inode).or(() -> tables.retained(inode)).map(InodeRecord::describe);
   }
 
+  /** Returns the largest size that a file has now or in any snapshot. */
+  public long largestSize(long inode) {
+    long[] largest = {tables.inode(inode).map(r -> r.attributes().sizeBytes()).orElse(0L)};
+    new RecordVersions(partition, records)
+        .scanRecord(
+            MetadataTableId.INODE,
+            tables.keys.inode(inode),
+            1,
+            Integer.MAX_VALUE,
+            (_, value) -> {
+              value
+                  .map(bytes -> InodeCodec.decode(inode, bytes).attributes().sizeBytes())
+                  .ifPresent(size -> largest[0] = Math.max(largest[0], size));
+              return true;
+            });
+    return largest[0];
+  }
+
   /** See {@link io.troupe.actors.volume.SnapshotRequest.DescribeRetained}. */
   public Result<AttributesAndLayout> describeRetained(long inode) {
     return tables

@@ -461,8 +461,8 @@ public class PartitionMetadataReader {
     // In this order, because a file moves from the first table to the second.
     List<FileScanPage> pages =
         List.of(
-            files(MetadataTableId.INODE, x -> x.has(osd), afterInode, max),
-            files(MetadataTableId.RETAINED, x -> x.has(osd), afterInode, max));
+            files(MetadataTableId.INODE, x -> x.usesStore(osd), afterInode, max),
+            files(MetadataTableId.RETAINED, x -> x.usesStore(osd), afterInode, max));
     OptionalLong unfinished =
         pages.stream().filter(p -> !p.isLast()).mapToLong(FileScanPage::lastLooked).min();
     long last =

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.actors.snapshot.SnapshotSet;
 import io.troupe.actors.transaction.TransactionId;
@@ -126,7 +127,7 @@ public final class SnapshotWriter {
   /** Whether all OSDs of a file would preserve what a truncate removes. */
   boolean mayTruncate(ReplicaLocationList xlocs) {
     return !rules.contains(SnapshotSafetyRule.WAIT_FOR_UNINFORMED_STORES)
-        || xlocs.first().osds().stream().allMatch(installed().informed()::contains);
+        || xlocs.osds().stream().map(OsdId::store).allMatch(installed().informed()::contains);
   }
 
   void setTruncatePending(long inode, boolean isPending) {

@@ -75,6 +75,11 @@ public final class RendezvousPlacement {
     return best.stream().map(Scored::osd).toList();
   }
 
+  /** Returns a candidate's rank for a file; the highest wins. */
+  public static double score(Candidate c, long inode) {
+    return RendezvousHashing.score(c.weight(), uniform(c, inode));
+  }
+
   private static double uniform(Candidate c, long inode) {
     long h = c.osd().uuid().getMostSignificantBits() ^ c.osd().uuid().getLeastSignificantBits();
     h = mix(h ^ mix(inode));

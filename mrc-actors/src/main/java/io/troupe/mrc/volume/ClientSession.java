@@ -42,6 +42,9 @@ final class ClientSession {
   /** The client's id as a delegation holder; 0 if it has not named it to this Volume. */
   long holder;
 
+  /** Whether the client runs release 0.4 or later. */
+  boolean knowsSpans;
+
   long epoch;
   long renewedMillis;
   int writesInFlight;

@@ -147,6 +147,7 @@ final class ClientSessionTable implements LockSessionOperations {
     ClientSession s = session(c.id(), c.host());
     s.renewedMillis = clock.millis();
     s.holder = c.holder();
+    s.knowsSpans = !c.label().isEmpty();
     if (attached == null) {
       s.isLate |= s.actor.isEmpty() && isGraceOver;
       attach(s, c.session());
@@ -312,6 +313,11 @@ final class ClientSessionTable implements LockSessionOperations {
   boolean isSilent(ActorRef<SessionEvent> actor) {
     ClientSession s = byActor.get(actor);
     return s != null && isSilentFor(s, SILENCE_THRESHOLD);
+  }
+
+  boolean knowsSpans(ActorRef<SessionEvent> actor) {
+    ClientSession s = byActor.get(actor);
+    return s != null && s.knowsSpans;
   }
 
   // ---- locks

@@ -266,14 +266,14 @@ final class DeletedFileReaper {
         continue;
       }
       List<OsdId> osds =
-          g.xlocs().replicas().stream()
-              .flatMap(replica -> replica.osds().stream())
+          g.xlocs().osds().stream()
               .filter(
                   osd ->
                       osd.isSet()
-                          || !dirViewCache.isDecommissioned(osd.node())) // nothing is left there
+                          || !dirViewCache.isDecommissioned(
+                              osd.store().node())) // nothing is left there
               .toList();
-      if (osds.stream().allMatch(osd -> osd.isSet() || dirViewCache.isOnline(osd.node()))) {
+      if (osds.stream().allMatch(osd -> osd.isSet() || dirViewCache.isOnline(osd.store().node()))) {
         locations.put(g, osds);
         osds.forEach(osd -> byOsd.computeIfAbsent(osd, o -> new ArrayList<>()).add(g));
       } else {
@@ -303,7 +303,7 @@ final class DeletedFileReaper {
 
   private CompletableFuture<Set<Long>> askInBulk(
       OsdId osd, int files, Function<ActorRef<Result<List<Long>>>, ReplicaCommand> command) {
-    if (files < MIN_BULK_DELETE) {
+    if (files < MIN_BULK_DELETE || osd.part() != 0) {
       return CompletableFuture.completedFuture(Set.of());
     }
     return entities

@@ -3,7 +3,7 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
@@ -159,14 +159,14 @@ final class FileSizeRecovery {
   }
 
   private void collect(Mark mark, Consumer<SyncedSizeAndMtime> done, Runnable failed) {
-    Optional<ReplicaLocation> location =
+    Optional<ReplicaLocationList> location =
         namespace.describe(mark.inode())
                 instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout file)
-            ? file.xlocs().map(xlocs -> xlocs.first())
+            ? file.xlocs()
             : Optional.empty();
     collect(
         mark.inode(),
-        new ArrayDeque<>(location.map(ReplicaLocation::osds).orElse(List.of())),
+        new ArrayDeque<>(location.map(ReplicaLocationList::osds).orElse(List.of())),
         SyncedSizeAndMtime.NONE,
         done,
         failed);

@@ -64,6 +64,7 @@ final class MetadataPartitionServer {
   private final CrossPartitionHandler crossPartitionHandler;
   private final PartitionDelegationService delegationHandler;
   private final FileSizeRecovery sizes;
+  private final LayoutGrowthGuard layouts;
   private final MetadataWriteBackHandler writeBackRequestHandler;
   private final ChangeFeedPollHandler watchers;
   private final CorruptRecordReporter corruptRecordReporter;
@@ -149,6 +150,13 @@ final class MetadataPartitionServer {
             settings.claimTimeout(),
             rules);
     this.sizes = delegationHandler.sizes();
+    this.layouts =
+        new LayoutGrowthGuard(
+            namespace,
+            partitionOpenFileTracker,
+            sizes,
+            context::nanos,
+            () -> ClusterFeature.GROWING_LAYOUTS.isEnabled(clusterProtocol));
     this.clients =
         new PartitionClientAdministration(
             delegationHandler.delegations(), partitionOpenFileTracker);
@@ -377,7 +385,9 @@ final class MetadataPartitionServer {
       case VolumeCommand.At c -> snapshots.read(c);
       case VolumeCommand.Snapshots c -> snapshots.handle(c.request());
       case VolumeCommand.RenewTerm c -> {
-        clients.identify(c.holder(), c.label());
+        if (c.number() != Long.MIN_VALUE) { // a takeover asks for a dead holder, without a label
+          identify(c.holder(), c.label());
+        }
         delegationHandler.renew(c);
       }
       case VolumeCommand.EndTerm c -> delegationHandler.end(c);
@@ -415,7 +425,7 @@ final class MetadataPartitionServer {
       case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(partitionOpenFileTracker.close(c));
       case VolumeCommand.RenewSession c -> {
-        clients.identify(c.holder(), c.label());
+        identify(c.holder(), c.label());
         c.replyTo().tell(partitionOpenFileTracker.renew(c));
       }
       case VolumeCommand.ListClients c ->
@@ -470,6 +480,8 @@ final class MetadataPartitionServer {
                                           new FileLocationUpdateAck(
                                               !partitionOpenFileTracker.mayDelete(c.inode())))))
                   .synced());
+      case VolumeCommand.GetGrowthLimits c -> c.replyTo().tell(layouts.limits(c));
+      case VolumeCommand.SetLayout c -> change(layouts.store(c));
       case VolumeCommand.FindFiles c ->
           c.replyTo().tell(Result.ok(cached.filesAt(c.osd(), c.afterInode())));
       case VolumeCommand.FindLinks c ->
@@ -538,8 +550,15 @@ final class MetadataPartitionServer {
         reader,
         new VolumeCommand.Describe(c.inode(), c.replyTo()),
         () -> handle(original))) {
+      layouts.heardFrom(c.knowsSpans());
       partitionOpenFileTracker.open(cached, c, attempt);
     }
+  }
+
+  /** Clients have sent a label since release 0.4. */
+  private void identify(long holder, String label) {
+    clients.identify(holder, label);
+    layouts.heardFrom(!label.isEmpty());
   }
 
   private void evict(VolumeCommand.EvictClient c) {

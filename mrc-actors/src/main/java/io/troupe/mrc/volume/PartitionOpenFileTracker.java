@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
@@ -28,6 +29,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks a partition's open files. An unlinked file is deleted at its last close. After a restart
@@ -35,6 +38,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * ReopenGracePeriod} ends.
  */
 final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHooks {
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionOpenFileTracker.class);
+
   /** Files released per batch when the grace is over. */
   private static final int RELEASE_STEP = 64;
 
@@ -56,6 +61,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   private final ClientSessionTable clientSessionTable;
   private final FileLockCoordinator locks;
   private final ReopenGracePeriod grace = new ReopenGracePeriod();
+  private long lastRefusedInode;
 
   /** Files that the current batch opens: they are counted when it is durable. */
   private final Set<Long> creating = new HashSet<>();
@@ -63,7 +69,9 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   /** Files that the batch in flight deletes. Their opens wait for its outcome. */
   private Set<Long> releasing = Set.of();
 
-  /** Files that the batch in flight truncates, which must have no other opener until it ends. */
+  /**
+   * Files that the batch in flight truncates or extends, which must get no opener until it ends.
+   */
   private final Set<Long> truncating = new HashSet<>();
 
   private List<VolumeCommand.Asked> blockedOpens = new ArrayList<>();
@@ -172,6 +180,12 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     }
     Optional<OperationId> id = attempt.map(RequestAttemptContext::operation);
     Result<AttributesAndLayout> described = cached.describe(c.inode());
+    if (!c.knowsSpans()
+        && described instanceof Result.Ok<AttributesAndLayout>(var file)
+        && isSpread(file)) {
+      c.replyTo().tell(mustUpgrade(c.inode()));
+      return;
+    }
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.xlocs().isPresent()
         && retryDeduplicator.tryCountOpen(id)) {
@@ -205,6 +219,7 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
             .filter(
                 r -> r instanceof Result.Ok<AttributesAndLayout>(var d) && d.xlocs().isPresent())
             .map(Result::orThrow)
+            .filter(d -> !isSpread(d))
             .toList();
     if (retryDeduplicator.tryCountOpen(id)) {
       files.forEach(d -> count(d.attributes(), c.session()));
@@ -317,6 +332,41 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
                 inode, s -> !except.equals(Optional.of(s)) && !clientSessionTable.isSilent(s)));
   }
 
+  // ---- growing layouts
+
+  private static boolean isSpread(AttributesAndLayout file) {
+    return file.xlocs().filter(ReplicaLocationList::isSpread).isPresent();
+  }
+
+  /** Logs the cause, because a mount passes only the error number to its program. */
+  private <T> Result<T> mustUpgrade(long inode) {
+    if (inode != lastRefusedInode) {
+      lastRefusedInode = inode;
+      LOG.warn(
+          "partition={} inode={} event=client-too-old hint=\"upgrade the clients\"",
+          partition,
+          inode);
+    }
+    return Result.failed(
+        Errno.EOPNOTSUPP,
+        "file "
+            + inode
+            + " has grown onto further OSDs; upgrade this client to release 0.4 or later");
+  }
+
+  /** Whether it is certain that no client before release 0.4 has the file open. */
+  boolean allKnowSpans(long inode) {
+    return grace.isOverFor(inode)
+        && !creating.contains(inode)
+        && !clientSessionTable.isReserved(inode)
+        && !openCounts.isHeldByAny(inode, s -> !clientSessionTable.knowsSpans(s));
+  }
+
+  /** Makes opens wait for the batch in flight, so that they get the layout that it stores. */
+  void holdOpens(long inode) {
+    truncating.add(inode);
+  }
+
   // ---- creates that open what they create
 
   /** Records a create that has been applied but not yet committed, and returns its result. */
@@ -348,6 +398,12 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         && c.opener().isPresent()
         && !retryDeduplicator.wasCounted(id)
         && !isOvertaken(attempt, created.file().attributes().inode())) {
+      if (isSpread(created.file())
+          && clientSessionTable.epoch(c.opener().get()) != 0
+          && !clientSessionTable.knowsSpans(c.opener().get())) {
+        c.replyTo().tell(mustUpgrade(created.file().attributes().inode()));
+        return;
+      }
       if (isExpired(attempt)) {
         c.replyTo().tell(Result.failed(Errno.EAGAIN, CLIENT_TIMED_OUT));
         return;

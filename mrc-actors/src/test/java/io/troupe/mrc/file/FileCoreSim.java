@@ -211,7 +211,8 @@ final class FileCoreSim {
                   truncates,
                   ClusterViewCache.get(system),
                   PlacementEvaluator.get(system),
-                  (_, _) -> CompletableFuture.completedFuture(Result.ok(Done.DONE))));
+                  (_, _) -> CompletableFuture.completedFuture(Result.ok(Done.DONE))),
+              (_, _) -> List.of());
     }
 
     void recover() {

@@ -223,6 +223,11 @@ class NamespaceCodecTest {
       }
       replicas.add(new ReplicaLocation(striping, osds));
     }
-    return new ReplicaLocationList(r.nextInt(), replicas);
+    ReplicaLocationList layout = new ReplicaLocationList(r.nextInt(), replicas);
+    List<ReplicaLocationList.Span> spans = new ArrayList<>(layout.allSpans());
+    spans.add(new ReplicaLocationList.Span(1L << 40, List.of(r.nextInt(layout.osds().size()))));
+    return r.nextBoolean()
+        ? layout
+        : ReplicaLocationList.ofSpans(layout.version(), layout.striping(), layout.osds(), spans);
   }
 }

@@ -170,7 +170,7 @@ class CacheMissTest {
     var list = this.<DirectoryPage>send(r -> new VolumeCommand.ReadDirectory(ROOT, 0, 500, r));
     var open =
         this.<AttributesAndLayout>send(
-            r -> new VolumeCommand.OpenFile(coldInode, SimActorRefs.to(event -> {}), r));
+            r -> new VolumeCommand.OpenFile(coldInode, SimActorRefs.to(event -> {}), r, true));
     var link =
         this.<Attributes>send(r -> new VolumeCommand.Link(coldInode, ROOT, Name.of("link"), r));
 

@@ -130,7 +130,7 @@ final class ExactlyOnceRetryTest {
     this.<Done>assertExpired(until - 1, rename(0, 3, "a", "b"));
     this.<CreateFileReply>assertExpired(until - 1, create(0, 4, "c", session));
     this.<AttributesAndLayout>assertExpired(
-        until - 1, r -> once(0, 5, new VolumeCommand.OpenFile(a, session.ref(), r)));
+        until - 1, r -> once(0, 5, new VolumeCommand.OpenFile(a, session.ref(), r, true)));
     this.<AttributesAndLayout>assertExpired(
         until - 1,
         r -> once(0, 6, VolumeCommandFixtures.beginTruncate(a, 7, Optional.empty(), 0, r)));
@@ -219,7 +219,7 @@ final class ExactlyOnceRetryTest {
     long inode = volume.file("f");
     for (int i = 0; i < 2; i++) {
       volume.<AttributesAndLayout>askOk(
-          r -> once(3, 1, new VolumeCommand.OpenFile(inode, session.ref(), r)));
+          r -> once(3, 1, new VolumeCommand.OpenFile(inode, session.ref(), r, true)));
     }
 
     volume.<Done>askOk(

@@ -49,7 +49,8 @@ final class OpenFileDriver {
   }
 
   void open(long inode, TestProbe<SessionEvent> session) {
-    volume.<AttributesAndLayout>askOk(r -> new VolumeCommand.OpenFile(inode, session.ref(), r));
+    volume.<AttributesAndLayout>askOk(
+        r -> new VolumeCommand.OpenFile(inode, session.ref(), r, true));
   }
 
   void close(long inode, TestProbe<SessionEvent> session) {

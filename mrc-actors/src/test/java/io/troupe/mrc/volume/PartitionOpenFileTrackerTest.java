@@ -287,7 +287,8 @@ final class PartitionOpenFileTrackerTest {
     long a = volume.file("a");
     beginTruncate(a);
 
-    AttributesAndLayout opened = volume.askOk(r -> new VolumeCommand.OpenFile(a, session.ref(), r));
+    AttributesAndLayout opened =
+        volume.askOk(r -> new VolumeCommand.OpenFile(a, session.ref(), r, true));
 
     assertThat(opened.truncatePending()).isTrue();
     volume.probes().file.expectNoMessage(Duration.ZERO);
@@ -301,7 +302,7 @@ final class PartitionOpenFileTrackerTest {
     TestProbe<Result<AttributesAndLayout>> opened = node.probe();
 
     volume.tell(VolumeCommandFixtures.beginTruncate(a, 5, Optional.empty(), 0, begun.ref()));
-    volume.tell(new VolumeCommand.OpenFile(a, session.ref(), opened.ref()));
+    volume.tell(new VolumeCommand.OpenFile(a, session.ref(), opened.ref(), true));
 
     Optional<PendingTruncate> cut = Optional.of(new PendingTruncate(1, 0));
     assertThat(begun.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().pendingCut()).isEqualTo(cut);
@@ -347,7 +348,7 @@ final class PartitionOpenFileTrackerTest {
   void onlyRegularFilesAreCounted() {
     TestProbe<SessionEvent> session = node.probe();
     AttributesAndLayout root =
-        volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r));
+        volume.askOk(r -> new VolumeCommand.OpenFile(ROOT, session.ref(), r, true));
     assertThat(root.xlocs()).isEmpty();
     assertFailed(Errno.EAGAIN, clients.claimLocks(ROOT, session));
   }
@@ -424,7 +425,8 @@ final class PartitionOpenFileTrackerTest {
       TestProbe<Result<Done>> unlinked = node.probe();
       TestProbe<Result<AttributesAndLayout>> opened = node.probe();
       volume.tell(new VolumeCommand.Unlink(ROOT, Name.of("a" + i), unlinked.ref()));
-      volume.tell(new VolumeCommand.OpenFile(a, node.<SessionEvent>probe().ref(), opened.ref()));
+      volume.tell(
+          new VolumeCommand.OpenFile(a, node.<SessionEvent>probe().ref(), opened.ref(), true));
 
       unlinked.expectMessage(MrcNodeFixture.TIMEOUT, DONE);
       assertFailed(Errno.ENOENT, opened.receiveMessage(MrcNodeFixture.TIMEOUT));

@@ -172,7 +172,7 @@ final class ReopenAfterRestartTest {
             new VolumeCommand.Once(
                 VolumeCommandFixtures.attempt(
                     new OperationId(new UUID(9, 9), 0, 1), true, first, 0),
-                new VolumeCommand.OpenFile(a, session.ref(), r)));
+                new VolumeCommand.OpenFile(a, session.ref(), r, true)));
     volume.endGracePeriod();
     clients.unlink("a");
 

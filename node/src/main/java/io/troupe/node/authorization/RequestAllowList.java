@@ -125,7 +125,8 @@ final class RequestAllowList {
 
   private static RequiredPrivilege requiredFor(FileCommand command) {
     return switch (command) {
-      case FileCommand.Truncate _, FileCommand.FinishCut _ -> RequiredPrivilege.ANY_GUEST;
+      case FileCommand.Truncate _, FileCommand.FinishCut _, FileCommand.Grow _ ->
+          RequiredPrivilege.ANY_GUEST;
       case FileCommand.SetReplicas c -> RequiredPrivilege.UNLIMITED_GUEST;
       default -> RequiredPrivilege.NODE;
     };

@@ -350,6 +350,14 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
   }
 
   CompletionStage<Result<FileCommand>> authorize(long inode, FileCommand command) {
+    if (command instanceof FileCommand.Grow) {
+      return grant().writes()
+          ? checkAccess(
+              inode,
+              command,
+              found -> PosixPermissions.mayOpen(anyUserOfKey(), found, PermissionBits.WRITE))
+          : NamespaceChangeAuthorizer.readOnly();
+    }
     if (!(command instanceof FileCommand.Truncate c)) {
       return checkAccess(inode, command, found -> true);
     }

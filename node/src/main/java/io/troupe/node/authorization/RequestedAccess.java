@@ -146,7 +146,12 @@ record RequestedAccess(AccessOperation operation, long inode, String name, Optio
   static List<RequestedAccess> of(long inode, FileCommand command) {
     return command instanceof FileCommand.Truncate c
         ? of(AccessOperation.WRITE, inode, RequestAuthorizer.uidOf(c.attempt()))
-        : of(AccessOperation.READ_ATTRIBUTES, inode, ANY_USER);
+        : of(
+            command instanceof FileCommand.Grow
+                ? AccessOperation.WRITE
+                : AccessOperation.READ_ATTRIBUTES,
+            inode,
+            ANY_USER);
   }
 
   /** These requests reveal no data, and must work without an MRC. */

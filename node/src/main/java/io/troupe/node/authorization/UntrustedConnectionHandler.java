@@ -127,7 +127,7 @@ record UntrustedConnectionHandler(
       case ClientRequestEnvelope.ToVolume c -> Optional.of(c.partition());
       case ClientRequestEnvelope.ToMember c -> Optional.of(c.partition());
       case ClientRequestEnvelope.ToFile c -> Optional.of(c.file().partition());
-      case ClientRequestEnvelope.ToReplica c -> Optional.of(c.file().partition());
+      case ClientRequestEnvelope.ToReplica c -> Optional.of(c.file().whole().partition());
       case ClientRequestEnvelope.Use c -> Optional.of(c.file().partition());
       case ClientRequestEnvelope.ToDirectory _, ClientRequestEnvelope.Stay _ -> Optional.empty();
     };
@@ -201,26 +201,27 @@ record UntrustedConnectionHandler(
 
   /** Reports EAGAIN as ETIMEDOUT, because clients retry OSD requests only after the latter. */
   private void toReplica(ClientRequestEnvelope.ToReplica c, ActorRef<Object> replyTo) {
+    FileId file = c.file().whole();
     RequestAuthorizer authorizer =
         new RequestAuthorizer(
             new AuthorizedInodeLookup(
                 client,
-                c.file().volume(),
+                file.volume(),
                 withSnapshots(this::readFromMaster),
                 searchPermissions,
                 requiresParents(),
                 0));
     forwardIfAuthorized(
         orReserved(
-                c.file(),
+                file,
                 !(c.command() instanceof ReplicaCommand.FindSnapshotExtents),
                 () ->
                     withPolicy(
                         authorizer,
-                        authorizer.authorize(c.file().inode(), c.command()),
+                        authorizer.authorize(file.inode(), c.command()),
                         (policy, passed) ->
                             policy.check(
-                                RequestedAccess.of(c.file().inode(), passed),
+                                RequestedAccess.of(file.inode(), passed),
                                 passed instanceof ReplicaCommand.FindSnapshotExtents find
                                     ? find.snapshot()
                                     : 0,
@@ -232,7 +233,7 @@ record UntrustedConnectionHandler(
                         ? Result.<ReplicaCommand>failed(Errno.ETIMEDOUT, f.detail())
                         : r),
         passed -> entities.tell(c.osd(), c.file(), passed),
-        c.file().partition(),
+        file.partition(),
         Optional::empty,
         replyTo);
   }

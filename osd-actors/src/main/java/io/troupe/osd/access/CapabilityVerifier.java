@@ -119,7 +119,7 @@ public final class CapabilityVerifier {
         find(
             new CacheKey(
                 untrustedClient.id(),
-                request.file(),
+                request.file().whole(),
                 request.snapshot(),
                 storeOf(request),
                 reads ? PermissionBits.READ : PermissionBits.WRITE));
@@ -174,7 +174,7 @@ public final class CapabilityVerifier {
     if (!c.bearer().equals(untrustedClient.uuid())) {
       return Optional.of("of another client");
     }
-    if (!c.covers(request.file())) {
+    if (!c.covers(request.file().whole())) {
       return Optional.of("for another file");
     }
     // A cache holds the objects of any OSD, and serves only reads.
@@ -189,12 +189,12 @@ public final class CapabilityVerifier {
         : Optional.empty();
   }
 
-  /** Returns the addressed OSD or replica set; empty for the cache. */
+  /** Returns the addressed part on this OSD or a replica set; empty for the cache. */
   private Optional<OsdId> storeOf(ObjectRequest request) {
     int set = request.target().set();
     return request.target() instanceof ObjectTarget.Cache
         ? Optional.empty()
-        : Optional.of(set == 0 ? self : OsdId.ofSet(set));
+        : Optional.of((set == 0 ? self : OsdId.ofSet(set)).inPart(request.file().part()));
   }
 
   private synchronized Optional<CachedCapability> find(CacheKey cacheKey) {

@@ -223,7 +223,11 @@ public final class ObjectCacheActor {
 
     @Override
     public boolean isDecommissioned(OsdId store) {
-      return cluster.view().service(store.node()).filter(s -> s.record().isGivenUp()).isPresent();
+      return cluster
+          .view()
+          .service(store.store().node())
+          .filter(s -> s.record().isGivenUp())
+          .isPresent();
     }
 
     @Override

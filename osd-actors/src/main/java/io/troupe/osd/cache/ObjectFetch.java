@@ -154,7 +154,7 @@ final class ObjectFetch {
             environment.self(),
             wanted.key().file(),
             wanted.key().object(),
-            environment.masterOf(wanted.store()),
+            environment.masterOf(wanted.store().store()),
             wanted.isPinned());
   }
 
@@ -283,7 +283,7 @@ final class ObjectFetch {
 
   private void fetchFromMaster(String reason) {
     stage = Stage.TRANSFERRING;
-    Optional<NodeId> master = environment.masterOf(wanted.store());
+    Optional<NodeId> master = environment.masterOf(wanted.store().store());
     CompletionStage<Result<MemorySegment>> sent =
         master.isPresent()
             ? sendToMaster(environment.to(master.get()))
@@ -317,7 +317,11 @@ final class ObjectFetch {
 
   private CompletionStage<Result<MemorySegment>> sendToMaster(CacheRequest.Transport master) {
     ObjectRequest read =
-        wanted.key().request(wanted.version().lengthBytes()).inSet(wanted.store().set());
+        wanted
+            .key()
+            .request(wanted.version().lengthBytes())
+            .inPart(wanted.store().part())
+            .inSet(wanted.store().set());
     if (shared.rules().contains(CacheSafetyRule.FETCH_NAMED_VERSION)) {
       return new CacheRequest.Fetch(wanted.version()).send(read, master);
     }

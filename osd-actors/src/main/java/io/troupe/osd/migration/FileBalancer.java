@@ -203,7 +203,7 @@ public final class FileBalancer {
         at.last = Optional.of(file.id());
         Optional<FileMover.Request> request =
             file.bytes() == 0 ? Optional.empty() : selection.select(file);
-        if (request.isPresent() && (isRepair || !environment.mayBePinned(file.id()))) {
+        if (request.isPresent() && (isRepair || !environment.mayBePinned(file.id().whole()))) {
           hasSelected = true;
           moving.add(file.id());
           mover.start(

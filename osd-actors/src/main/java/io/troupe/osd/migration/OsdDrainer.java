@@ -239,7 +239,9 @@ public final class OsdDrainer {
             mrcClient.partitions().stream().map(PartitionId::volume).collect(Collectors.toSet());
         for (IndexedFile file : page) {
           if (volumes.contains(file.id().volume())) {
-            mover.start(() -> mrcClient.move(file.id()), result -> round.tried(file.id(), result));
+            mover.start(
+                () -> mrcClient.move(file.id().whole()),
+                result -> round.tried(file.id().whole(), result));
           }
         }
       }

@@ -61,7 +61,11 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
       return Result.failed(Errno.ENOENT, "the file's volume was removed");
     }
     return await(
-        () -> entities.ask(file, r -> new FileCommand.Rebalance(from, to, bytes, r), TIMEOUT));
+        () ->
+            entities.ask(
+                file.whole(),
+                r -> new FileCommand.Rebalance(from.inPart(file.part()), to, bytes, r),
+                TIMEOUT));
   }
 
   @Override
@@ -74,7 +78,7 @@ public record OsdToMrcClient(Entities entities, ClusterViewCache dirViewCache, O
                 ? Result.failed(Errno.ETIMEDOUT, "the search for the file's path timed out")
                 : findName(partition, inode, directory, cookie);
     if (volume.isPresent()
-        && new InodePathResolver(limited, volume.get()).pathOf(file.inode())
+        && new InodePathResolver(limited, volume.get()).pathOf(file.whole().inode())
             instanceof Result.Ok<String>(String path)) {
       return FileNameTextEncoding.quote(path) + " in volume " + volume.get().name();
     }

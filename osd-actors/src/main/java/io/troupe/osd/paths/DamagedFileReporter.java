@@ -104,7 +104,7 @@ public final class DamagedFileReporter {
         TimeUnit.SECONDS.sleep(1); // this node may not have a view of the DIR yet
         continue;
       }
-      switch (new InodePathResolver(mrcClient, volume.get()).pathOf(file.inode())) {
+      switch (new InodePathResolver(mrcClient, volume.get()).pathOf(file.whole().inode())) {
         case Result.Ok<String>(String path) -> {
           LOG.warn(
               "event=damaged-file file={} volume={} path={}",

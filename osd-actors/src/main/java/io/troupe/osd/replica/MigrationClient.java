@@ -385,7 +385,11 @@ public final class MigrationClient {
       return checkVolumeRemoved(w.dirViewCache(), file);
     }
     CompletionStage<Result<FileLocationUpdateAck>> remoteCall =
-        w.entities().ask(file, r -> new FileCommand.Moved(localOsd, r), REQUEST_TIMEOUT);
+        w.entities()
+            .ask(
+                file.whole(),
+                r -> new FileCommand.Moved(localOsd.inPart(file.part()), r),
+                REQUEST_TIMEOUT);
     return remoteCall
         .thenApply(result -> result.map(ack -> ack.isOpen() ? MigrationStateMachine.OPEN : 0L))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the MRC does not answer"));

@@ -20,6 +20,7 @@ import io.troupe.osd.replica.ReplicaEntity.Wake;
 import io.troupe.osd.store.FileDataHandle;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectReadPlan;
+import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.transport.ObjectResponder;
@@ -76,6 +77,7 @@ final class ReplicaCommandHandler {
   private final ActorContext<ReplicaCommand> context;
   private final PerFileRequestScheduler core;
   private final FileDataHandle objects;
+  private final ObjectStore objectStore;
   private final Executor disk;
   private final GroupLeadershipTerm leadership;
   private final Consumer<ActorRef<ReplicaCommand>> passivate;
@@ -93,6 +95,7 @@ final class ReplicaCommandHandler {
     TimerScheduler<ReplicaCommand> timers = environment.timers();
     this.context = environment.context();
     this.objects = objects;
+    this.objectStore = store.files();
     this.disk = environment.disk();
     this.leadership = store.leadership();
     this.passivate = environment.passivate();
@@ -147,6 +150,7 @@ final class ReplicaCommandHandler {
       case ReplicaCommand.RuleOutTruncate r -> core.submit(ReplicaRequest.RuleOutTruncate.of(r));
       case ReplicaCommand.Snapshots s ->
           disk.execute(() -> objects.versions().ofStore().execute(s.request()));
+      case ReplicaCommand.GetFreeSpace g -> disk.execute(() -> g.replyTo().tell(freeBytes()));
       case ReplicaCommand.TrimVersions t -> core.submit(ReplicaRequest.TrimVersions.of(t));
       case ReplicaCommand.Coding _,
           ReplicaCommand.GetStripeHealth _,
@@ -206,6 +210,14 @@ final class ReplicaCommandHandler {
         core.stop();
       }
       case ReplicaCommand.Local other -> LOG.warn("event=unknown message={}", other);
+    }
+  }
+
+  private Result<Long> freeBytes() {
+    try {
+      return Result.ok(objectStore.freeBytes());
+    } catch (IOException e) {
+      return Result.failed(Errno.EIO, "cannot determine the free space: " + e.getMessage());
     }
   }
 

@@ -243,6 +243,7 @@ final class SegmentReplicaEntity {
           ReplicaCommand.ListVolumes _,
           ReplicaCommand.FindSnapshotExtents _,
           ReplicaCommand.RuleOutTruncate _,
+          ReplicaCommand.GetFreeSpace _,
           ReplicaCommand.GetStripeHealth _,
           ReplicaCommand.Coding _ ->
           refuse(command);

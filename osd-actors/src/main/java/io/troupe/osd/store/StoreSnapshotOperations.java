@@ -154,7 +154,8 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
     List<VersionIndex.Marker> page =
         read(index -> index.markers(volume, since, snapshot, position, limit));
     return new StoreSnapshotRequest.ChangedFiles(
-        page.stream().map(VersionIndex.Marker::inode).distinct().toList(), next(page, limit));
+        page.stream().map(marker -> file(marker.inode()).whole().inode()).distinct().toList(),
+        next(page, limit));
   }
 
   private StoreSnapshotRequest.Measured measure(Optional<byte[]> position)

@@ -464,7 +464,8 @@ public final class SimObjectStore {
 
   /** Counts the blocks that the index does not reference, which are preallocated or leaked. */
   public long unreferencedBlocks() {
-    return disk.allocatedBlocks() - records.liveBlocks();
+    long surplus = disk.allocatedBlocks() - records.liveBlocks();
+    return coder.isPresent() ? Math.max(0, surplus) : surplus; // coded blocks have no copy
   }
 
   public boolean hasNoStrayInlineBlocks() {

@@ -86,12 +86,7 @@ public final class CapabilitySigner {
       List<ReplicaLocationList> locations,
       int snapshot) {
     CapabilitySigningKeys.Secret secret = keys.current();
-    List<OsdId> osds =
-        locations.stream()
-            .flatMap(x -> x.replicas().stream())
-            .flatMap(r -> r.osds().stream())
-            .distinct()
-            .toList();
+    List<OsdId> osds = locations.stream().flatMap(x -> x.osds().stream()).distinct().toList();
     return new FileCapabilityToken(
             self,
             secret.number(),

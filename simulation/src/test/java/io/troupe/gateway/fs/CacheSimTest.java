@@ -43,6 +43,7 @@ final class CacheSimTest {
                   seed,
                   ClusterSimSafetyRules.ALL,
                   SnapshotSimFocus.of(seed),
+                  ClusterSimSettings.DEFAULT,
                   cluster -> caches.add(addFaultyCaches(cluster)))
               .run();
           served.addAndGet(caches.getFirst().counters.servedBytes());
@@ -78,6 +79,17 @@ final class CacheSimTest {
     }
   }
 
+  @Test
+  void cachesServeThePartsOfGrownFiles() {
+    ClusterSimSettings settings = ClusterSimSettings.DEFAULT.withShortSpans();
+    SeededSimulationRunner.each(
+        40,
+        seed ->
+            run(
+                seed,
+                new ClusterSim(seed, ClusterSimSafetyRules.ALL, settings, CacheSimTest::draw)));
+  }
+
   private static SimCaches addFaultyCaches(ClusterSim cluster) {
     SimCaches caches =
         cluster.addCaches(cluster.events.random.nextInt(1, 4), cluster.events.random.nextInt(1, 3));
@@ -86,7 +98,10 @@ final class CacheSimTest {
   }
 
   private static CacheCounters run(long seed, ClusterSimSafetyRules rules) throws IOException {
-    ClusterSim cluster = new ClusterSim(seed, rules, CacheSimTest::draw);
+    return run(seed, new ClusterSim(seed, rules, CacheSimTest::draw));
+  }
+
+  private static CacheCounters run(long seed, ClusterSim cluster) {
     SimCaches caches = addFaultyCaches(cluster);
     fillNowAndThen(cluster, caches);
     if (seed % 4 == 0) {

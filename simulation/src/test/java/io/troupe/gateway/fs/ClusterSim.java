@@ -112,6 +112,10 @@ final class ClusterSim
   private final List<OsdId> osdIds = new ArrayList<>();
   private final long[] osdDownUntilNanos = new long[ClusterSimScenario.OSDS];
   private final SimNetworkLink mrcLink;
+
+  /** The view shows the last OSD as full, so that writers keep ending their spans early. */
+  private final boolean seemsFull;
+
   private int calls;
   private int errors;
   private int fsyncs;
@@ -134,6 +138,7 @@ final class ClusterSim
       throws IOException {
     this.events = new SimEventLoop(seed);
     this.settings = settings;
+    this.seemsFull = settings.hasShortSpans() && seed % 5 == 0;
     this.sites = new SimSites(events);
     this.rules = rules;
     this.scenario = draw.apply(events);
@@ -141,7 +146,9 @@ final class ClusterSim
     this.mrcLink = new SimNetworkLink(events);
     Random disks = new Random(events.random.nextLong());
     for (int i = 0; i < ClusterSimScenario.OSDS; i++) {
-      osdIds.add(i < scenario.sets() ? OsdId.ofSet(i + 1) : new OsdId(new UUID(1, i)));
+      // Only a UUID of version 4 can name parts.
+      UUID uuid = settings.hasShortSpans() ? new UUID(0x14000, Long.MIN_VALUE + i) : new UUID(1, i);
+      osdIds.add(i < scenario.sets() ? OsdId.ofSet(i + 1) : new OsdId(uuid));
       osds.add(new SimOsd(osdIds.getLast(), this, disks, rules.disabled()));
     }
     StripingPolicy striping = new StripingPolicy(settings.objectBytes(), scenario.stripeWidth());
@@ -197,7 +204,7 @@ final class ClusterSim
                     "simulated",
                     Optional.empty(),
                     1L << 30,
-                    1L << 30))
+                    seemsFull && osd.equals(osdIds.getLast()) ? 0 : 1L << 30))
         .map(osd -> new RegisteredNode(osd, true, 0, 0, false, false, 0, false))
         .toList();
   }
@@ -207,7 +214,12 @@ final class ClusterSim
         IntStream.range(0, striping.width())
             .mapToObj(column -> osdIds.get(Math.floorMod(inode + column, ClusterSimScenario.OSDS)))
             .toList();
-    return Result.ok(new ReplicaLocationList(1, List.of(new ReplicaLocation(striping, columns))));
+    ReplicaLocationList layout =
+        new ReplicaLocationList(1, List.of(new ReplicaLocation(striping, columns)));
+    return Result.ok(
+        settings.hasShortSpans()
+            ? ReplicaLocationList.ofSpans(1, striping, columns, layout.endingAt(1))
+            : layout);
   }
 
   void startServers() {
@@ -385,7 +397,9 @@ final class ClusterSim
 
   @Override
   public void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
-    if (command instanceof ReplicaCommand.Snapshots(StoreSnapshotRequest.Install _)
+    if (osd.part() != 0) {
+      tellReplica(osd.store(), file.inPart(osd.part()), command);
+    } else if (command instanceof ReplicaCommand.Snapshots(StoreSnapshotRequest.Install _)
         && events.chance(lostInstallPercent)) {
       lostInstalls++;
     } else {

@@ -15,7 +15,8 @@ record ClusterSimSettings(
     Duration metadataTimeout,
     Duration dataTimeout,
     Duration slowOsdTimeout,
-    int objectBytes) {
+    int objectBytes,
+    boolean hasShortSpans) {
   static final ClusterSimSettings DEFAULT = withProtocol(ProtocolVersions.NEWEST);
 
   /** The protocol of a cluster that still has a node of release 0.2: no session is durable. */
@@ -23,11 +24,18 @@ record ClusterSimSettings(
 
   ClusterSimSettings(
       int protocol, Duration metadataTimeout, Duration dataTimeout, Duration slowOsdTimeout) {
-    this(protocol, metadataTimeout, dataTimeout, slowOsdTimeout, ClusterSim.OBJECT_BYTES);
+    this(protocol, metadataTimeout, dataTimeout, slowOsdTimeout, ClusterSim.OBJECT_BYTES, false);
   }
 
   ClusterSimSettings withObjectBytes(int bytes) {
-    return new ClusterSimSettings(protocol, metadataTimeout, dataTimeout, slowOsdTimeout, bytes);
+    return new ClusterSimSettings(
+        protocol, metadataTimeout, dataTimeout, slowOsdTimeout, bytes, hasShortSpans);
+  }
+
+  /** Ends the first span of each file after one object, so that small files grow. */
+  ClusterSimSettings withShortSpans() {
+    return new ClusterSimSettings(
+        protocol, metadataTimeout, dataTimeout, slowOsdTimeout, objectBytes, true);
   }
 
   static ClusterSimSettings withProtocol(int protocol) {

@@ -305,7 +305,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
                   if (request.kind() != ObjectRequest.Kind.READ
                       && request.kind() != ObjectRequest.Kind.CACHE
                       && result instanceof Result.Ok<ObjectIoResult>) {
-                    nameOrder.acknowledged(request.file().inode());
+                    nameOrder.acknowledged(request.file().whole().inode());
                   }
                   return result;
                 });

@@ -105,17 +105,19 @@ final class SnapshotSim {
   private int names;
 
   SnapshotSim(long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus) throws IOException {
-    this(seed, rules, focus, cluster -> {});
+    this(seed, rules, focus, ClusterSimSettings.DEFAULT, cluster -> {});
   }
 
   /** Starts a run on a cluster that the caller may extend first. */
   SnapshotSim(
-      long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus, Consumer<ClusterSim> extend)
+      long seed,
+      ClusterSimSafetyRules rules,
+      SnapshotSimFocus focus,
+      ClusterSimSettings settings,
+      Consumer<ClusterSim> extend)
       throws IOException {
     this.focus = focus;
-    cluster =
-        new ClusterSim(
-            seed, rules, ClusterSimSettings.DEFAULT.withObjectBytes(OBJECT_BYTES), focus::draw);
+    cluster = new ClusterSim(seed, rules, settings.withObjectBytes(OBJECT_BYTES), focus::draw);
     extend.accept(cluster);
     events = cluster.events;
     history = new SnapshotHistoryChecker(events);

@@ -2,15 +2,21 @@ package io.troupe.mrc.file;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
+import io.troupe.mrc.placement.SpanPlanner;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -53,7 +59,20 @@ public final class SimFileEntities {
     Entity(FileId id) {
       this.id = id;
       truncates = new TruncateCoordinator(id, this, TIMEOUT);
-      core = new FileCore(truncates, new SimMigrationDriver(truncates, host::stores));
+      core =
+          new FileCore(
+              truncates, new SimMigrationDriver(truncates, host::stores), this::storesForSpan);
+    }
+
+    /** Offers each span all stores but one, which changes from version to version. */
+    private List<SpanPlanner.Store> storesForSpan(
+        ReplicaLocationList layout, OptionalInt redundancy) {
+      List<OsdId> stores = new ArrayList<>(host.stores());
+      Collections.rotate(stores, layout.version());
+      return stores.stream()
+          .skip(1)
+          .map(s -> new SpanPlanner.Store(s, List.of(s.node()), 0, 1))
+          .toList();
     }
 
     /** Steps read the inode from the Volume, and no migration has a stored goal. */

@@ -39,18 +39,24 @@ record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
 
   /** Starts a migration to an OSD that is not in the file's stripe and has no redirect. */
   @Override
-  public CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId from) {
+  public CompletionStage<Result<ReplicasStatus>> migrateFrom(OsdId store) {
     return then(
         locate(),
         xlocs -> {
-          List<OsdId> osds = xlocs.first().osds();
-          List<OsdId> others = stores.get().stream().filter(osd -> !osds.contains(osd)).toList();
+          List<OsdId> osds = xlocs.osds();
+          OsdId from =
+              osds.reversed().stream()
+                  .filter(o -> o.store().equals(store))
+                  .findFirst()
+                  .orElse(store);
+          List<OsdId> others =
+              stores.get().stream().filter(osd -> !osds.contains(osd.inPart(from.part()))).toList();
           if (others.isEmpty() || !osds.contains(from)) {
             return failed(Errno.EINVAL);
           }
           OsdId to = others.get(xlocs.version() % others.size());
           return then(
-              move(to, Optional.empty()),
+              move(to.inPart(from.part()), Optional.empty()),
               target ->
                   target.to().isPresent()
                       ? failed(Errno.EBUSY)

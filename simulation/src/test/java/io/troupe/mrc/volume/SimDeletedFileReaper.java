@@ -62,7 +62,7 @@ final class SimDeletedFileReaper {
     if (!inFlight.add(file.inode())) {
       return;
     }
-    List<OsdId> osds = file.xlocs().first().osds();
+    List<OsdId> osds = file.xlocs().osds();
     List<Boolean> replies = new ArrayList<>();
     for (OsdId osd : osds) {
       deleteAt(
@@ -90,7 +90,7 @@ final class SimDeletedFileReaper {
                 file.inode(),
                 file::command,
                 reply -> done.accept(reply instanceof Result.Ok<Done>));
-    if (events.oneIn(2)) {
+    if (osd.part() != 0 || events.oneIn(2)) {
       individually.run();
       return;
     }

@@ -190,7 +190,8 @@ public final class SimMigrationTransport implements MigrationTransport {
                 result ->
                     answer.accept(
                         result.map(ack -> ack.isOpen() ? MigrationStateMachine.OPEN : 0L)));
-        network.tellMrc(file, new FileCommand.Moved(self, SimActorRefs.to(reply)));
+        network.tellMrc(
+            file.whole(), new FileCommand.Moved(self.inPart(file.part()), SimActorRefs.to(reply)));
       }
     }
   }

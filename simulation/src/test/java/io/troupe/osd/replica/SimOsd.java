@@ -2,6 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
@@ -15,9 +16,11 @@ import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
 import io.troupe.osd.store.SimOsdStorage;
 import io.troupe.osd.store.SimReplicaSet;
+import io.troupe.osd.store.SimStoreCoder;
 import io.troupe.osd.store.SimStoreContents;
 import io.troupe.transport.ObjectResponder;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
@@ -81,6 +84,7 @@ public final class SimOsd {
   private boolean stopsAfterTruncates;
   private Predicate<ReplicaCommand> isDropped = _ -> false;
   private int droppedCommands;
+  private int transfersOfParts;
 
   /**
    * Creates an OSD.
@@ -367,6 +371,7 @@ public final class SimOsd {
   }
 
   public void transfer(ObjectRequest request, MemorySegment payload, ObjectResponder answer) {
+    transfersOfParts += request.file().part() == 0 ? 0 : 1;
     ObjectRequestWithPayload task = new ObjectRequestWithPayload(request, payload, answer);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
       submit(request.file(), new ReplicaRequest.ObjectIo(task));
@@ -439,6 +444,7 @@ public final class SimOsd {
     switch (command) {
       case ReplicaCommand.Snapshots c ->
           serveStore(file, root -> root.versions().ofStore().execute(c.request()));
+      case ReplicaCommand.GetFreeSpace c -> serveStore(file, _ -> c.replyTo().tell(freeBytes()));
       case ReplicaCommand.DeleteFiles c ->
           serveStore(
               file,
@@ -454,6 +460,46 @@ public final class SimOsd {
       }
       default -> tellEntity(file, command);
     }
+  }
+
+  private Result<Long> freeBytes() {
+    try {
+      return Result.ok(store.objectStore().freeBytes());
+    } catch (IOException e) {
+      return Result.failed(Errno.EIO, e.toString());
+    }
+  }
+
+  public int transfersOfParts() {
+    return transfersOfParts;
+  }
+
+  /** Makes a single OSD stand for a coded set, and codes its data in the background. */
+  public void useCode(ErasureCode code) {
+    if (store instanceof SimOsdStorage.Unreplicated(SimObjectStore single)) {
+      try {
+        keepCoding(single.useCode(code));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private void keepCoding(SimStoreCoder coder) {
+    after(
+        Duration.ofMillis(random.nextInt(1_000)),
+        () -> {
+          if (!isRestarting && !isHung) {
+            coder.request();
+            try {
+              for (int steps = random.nextInt(20); steps > 0 && coder.step(); steps--) {}
+            } catch (IOException e) {
+              // An injected fault has hit the removal of copies, which the next step repeats.
+
+            }
+          }
+          keepCoding(coder);
+        });
   }
 
   private void tellEntity(FileId file, ReplicaCommand command) {

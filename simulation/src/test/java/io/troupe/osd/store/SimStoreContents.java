@@ -29,7 +29,7 @@ public record SimStoreContents(
       long stored = IntStream.range(0, map.blocks()).filter(b -> !map.isHole(b)).count();
       blocks += stored;
       if (stored > 0) {
-        inodes.add(ObjectIndexKeys.fileIn(entry.key()).inode());
+        inodes.add(ObjectIndexKeys.fileIn(entry.key()).whole().inode());
       }
     }
     int markers = Math.max(0, records.size(VersionIndex.SNAPSHOTS) - 1); // without the volume's set

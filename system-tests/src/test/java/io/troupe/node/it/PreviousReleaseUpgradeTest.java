@@ -7,6 +7,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.RequiresTestPrerequisite;
@@ -14,6 +16,7 @@ import io.troupe.testkit.TestConditionPoller;
 import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -105,6 +108,59 @@ final class PreviousReleaseUpgradeTest {
         });
   }
 
+  @Test
+  void filesGrowOnlyWithoutOlderClientsWhichAreThenToldToUpgrade() throws Exception {
+    upgradeUnderLoad(
+        load -> {
+          upgradeNodes(load);
+          writeAt(1);
+          assertThat(ShellRunner.run(mountPoint(), "tail -c 4 large")).contains("tail");
+
+          upgradeMount(load);
+          AtomicInteger round = new AtomicInteger(1);
+          TestConditionPoller.holds(
+              "the file has a second span",
+              LIMIT,
+              () -> {
+                writeAt(round.incrementAndGet());
+                return troupe("info " + mountPoint().resolve("large")).contains("spans");
+              });
+          assertThat(ShellRunner.run(mountPoint(), "tail -c 4 large")).contains("tail");
+
+          assertThatAnOlderMountIsToldToUpgrade();
+          Files.delete(mountPoint().resolve("large"));
+        });
+  }
+
+  /** Writes at so many GiB with a client of this release. */
+  private void writeAt(long gibibytes) {
+    try (TroupeClient client = connect();
+        TroupeVolume volume = ClientCalls.get(client.openVolume("v"));
+        TroupeFile file =
+            ClientCalls.get(gibibytes == 1 ? volume.create("/large") : volume.open("/large"))) {
+      ClientCalls.get(file.write(StandardCharsets.UTF_8.encode("tail"), gibibytes << 30));
+    }
+  }
+
+  private void assertThatAnOlderMountIsToldToUpgrade() throws IOException {
+    Path older = Files.createDirectory(dir.resolve("older"));
+    install(previous, "'%s'/node/target/troupe-node-*-all.jar".formatted(previous));
+    try {
+      start(
+          "older",
+          "Stop with",
+          "mount v %s --node %s -Dtroupe.fuse.spare-process=false".formatted(older, address(0)));
+
+      assertThat(ShellRunner.attempt(older, "tail -c 4 large").output())
+          .contains("Operation not supported");
+      TestConditionPoller.holds(
+          "the MRC logs the cause", LIMIT, () -> outputs().contains("event=client-too-old"));
+    } finally {
+      TroupeProcess.detach(older);
+      install(Path.of("..").toAbsolutePath(), "'" + TroupeProcess.JAR + "'");
+    }
+  }
+
   private interface Upgrade {
     void run(MountedFilesWorkload load) throws IOException;
   }
@@ -193,10 +249,14 @@ final class PreviousReleaseUpgradeTest {
             .formatted(mountPoint(), address(0)));
   }
 
-  private int protocol() {
+  private TroupeClient connect() {
     Map<String, String> keys = Map.of("troupe.tls.local-nodes", dir + "/config/troupe/nodes");
     Config config = ConfigurationLoader.load(Optional.empty(), keys, ConfigFactory.empty());
-    try (TroupeClient client = TroupeClient.connect(address(0), config)) {
+    return TroupeClient.connect(address(0), config);
+  }
+
+  private int protocol() {
+    try (TroupeClient client = connect()) {
       return ClientCalls.get(client.status()).protocol();
     }
   }

@@ -1,0 +1,165 @@
+package io.troupe.gateway.data;
+
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.gateway.io.Timer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Has File entities extend their layouts ahead of this client's writes. Confined to the gateway
+ * actor.
+ */
+public record LayoutGrowthClient(
+    FileAllocationQueries space,
+    Timer timer,
+    Supplier<ActorRef<SessionEvent>> session,
+    Supplier<CompletionStage<Result<Long>>> volumeFreeBytes) {
+  /** A smaller file stays in its first span, even if that OSD is full. */
+  private static final long MIN_RELEASE_BYTES = 16L << 20;
+
+  private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** The requests of one open file. */
+  static final class State {
+    private Optional<CompletionStage<Result<Done>>> inFlight = Optional.empty();
+
+    /** The next span is requested when less than this is left. */
+    private long leadBytes = Long.MAX_VALUE;
+
+    /** No request that is merely a precaution is sent until then. */
+    private OptionalLong pausedUntilNanos = OptionalLong.empty();
+  }
+
+  /**
+   * Returns whether the layout covers a write. If the write extends the file, the next span is
+   * requested in time, and at once if the write's OSD is running out of space.
+   */
+  boolean admits(OpenInode open, long offset, long end) {
+    FileWriteState file = open.content();
+    ReplicaLocationList layout = file.target().xlocs();
+    if (!space.isPlaced(open, end)) {
+      return false;
+    }
+    State state = open.growth();
+    long object = layout.striping().objectOf(end - 1);
+    if (!startsObject(open, end)
+        || state.inFlight.isPresent()
+        || (state.pausedUntilNanos.isPresent()
+            && timer.nanos() - state.pausedUntilNanos.getAsLong() < 0)) {
+      return true;
+    }
+    long placed = file.placedBytes();
+    OsdId osd = layout.osdOf(object);
+    // The view may lack this file's latest writes, so its size is the margin.
+    if (!space.hasFreeSpace(osd, 2 * end)
+        && !space.hasFreeSpace(osd, layout.bytesOn(osd, offset, placed))) {
+      var unused = request(open, end, true);
+    } else if (placed - end < Math.min(state.leadBytes, placed / 4)
+        && placed < Attributes.MAX_SIZE_BYTES) {
+      var unused = request(open, placed + 1, false);
+    }
+    // A reply that came at once has outdated the caller's layout.
+    return space.isPlaced(open, end) && file.target().xlocs().version() == layout.version();
+  }
+
+  /** Whether a write reaches an object beyond the end of a file whose layout may change. */
+  boolean startsObject(OpenInode open, long end) {
+    ReplicaLocationList layout = open.content().target().xlocs();
+    long written = open.content().writtenBytes();
+    return (written >= MIN_RELEASE_BYTES || !layout.spans().isEmpty())
+        && layout.striping().objectOf(end - 1) > layout.striping().objectOf(written - 1)
+        && space.layoutsGrow();
+  }
+
+  /** Fetches a newer layout unless this one covers the offset. The caller must check again. */
+  CompletionStage<Result<Done>> extend(OpenInode open, long end) {
+    return space.isPlaced(open, end)
+        ? done()
+        : open.growth().inFlight.orElseGet(() -> request(open, end, false));
+  }
+
+  /** For fallocate: ENOSPC unless the range fits on the file's OSDs, or on those it can get. */
+  public CompletionStage<Result<Done>> requireSpace(OpenInode open, long offset, long end) {
+    long bytes = end - Math.max(offset, open.content().sizeBytes());
+    if (space.hasFreeSpace(open, bytes)) {
+      return done();
+    }
+    CompletionStage<Result<Done>> full =
+        failed(Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space");
+    return end < MIN_RELEASE_BYTES || !space.layoutsGrow()
+        ? full
+        : then(
+            volumeFreeBytes.get(),
+            free ->
+                free < bytes
+                    ? full
+                    : then(
+                        leaveFullOsd(open, end),
+                        _ -> space.hasFreeSpace(open, bytes) ? done() : full));
+  }
+
+  /** Asks to end the layout after the last written object, and to continue on other OSDs. */
+  CompletionStage<Result<Done>> leaveFullOsd(OpenInode open, long end) {
+    return open.growth()
+        .inFlight
+        .map(other -> other.thenCompose(_ -> leaveFullOsd(open, end)))
+        .orElseGet(() -> request(open, end, true));
+  }
+
+  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, boolean releases) {
+    FileWriteState file = open.content();
+    State state = open.growth();
+    if (releases) {
+      file.releaseUnwritten();
+    }
+    int version = file.target().xlocs().version();
+    long written = file.writtenBytes();
+    long placed = file.placedBytes();
+    Optional<ActorRef<SessionEvent>> releasedBy =
+        releases ? Optional.of(session.get()) : Optional.empty();
+    CompletableFuture<Result<Done>> ended = new CompletableFuture<>();
+    state.inFlight = Optional.of(ended);
+    FileFlusher.<ReplicaLocationList>call(
+        () ->
+            space
+                .mrc()
+                .ask(
+                    open.file(),
+                    r -> new FileCommand.Grow(version, written, wanted, releasedBy, r)),
+        reply -> {
+          Result<Done> result = reply.map(_ -> Done.DONE);
+          if (reply instanceof Result.Ok<ReplicaLocationList>(ReplicaLocationList layout)) {
+            file.applyLayout(layout);
+            state.leadBytes = (layout.placedBytes() - placed) / 2;
+            if (layout.version() <= version) {
+              result =
+                  Result.failed(
+                      Errno.EIO,
+                      "a metadata rollback lost the layout of file " + open.file() + "; reopen it");
+            }
+          }
+          if (releases || result instanceof Result.Failed<Done>) {
+            state.pausedUntilNanos = OptionalLong.of(timer.nanos() + PAUSE_NANOS);
+          }
+          state.inFlight = Optional.empty();
+          ended.complete(result);
+        });
+    return ended;
+  }
+}

@@ -1,0 +1,234 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.mrc.volume.SimMrc;
+import io.troupe.osd.replica.SimOsd;
+import io.troupe.testkit.SeededSimulationRunner;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.Test;
+
+/** Runs the cluster simulators with files whose first span has one object. */
+final class GrowingLayoutSimTest {
+  private static final ClusterSimSettings SETTINGS = ClusterSimSettings.DEFAULT.withShortSpans();
+  private static final int OBJECT = ClusterSim.OBJECT_BYTES;
+
+  @Test
+  void mountsStayCoherentAndKeepWhatWasSynced() {
+    SeededSimulationRunner.each(
+        120,
+        seed ->
+            new ClusterSim(
+                    seed,
+                    ClusterSimSafetyRules.ALL,
+                    SETTINGS,
+                    events -> SimScenarioFocus.of(seed).narrow(ClusterSimScenario.draw(events)))
+                .run());
+  }
+
+  @Test
+  void snapshotsSurviveTruncatesMigrationsCodesAndFullDisks() {
+    AtomicLong parts = new AtomicLong();
+    SeededSimulationRunner.each(
+        120,
+        seed -> {
+          List<SimOsd> osds = new ArrayList<>();
+          new SnapshotSim(
+                  seed,
+                  ClusterSimSafetyRules.ALL,
+                  SnapshotSimFocus.of(seed),
+                  SETTINGS,
+                  cluster -> {
+                    osds.addAll(cluster.osds);
+                    if (seed % 3 == 0) {
+                      osds.forEach(osd -> osd.useCode(new ErasureCode(2, 1)));
+                    }
+                  })
+              .run();
+          osds.forEach(osd -> parts.addAndGet(osd.transfersOfParts()));
+        });
+
+    assertThat(parts).hasPositiveValue();
+  }
+
+  @Test
+  void aClientWithAnOldLayoutReadsAndWritesTheNewSpans() throws IOException {
+    Run run = new Run();
+    ScriptedClusterSim.File stale = run.sim.open(run.sim.second);
+
+    run.write(run.file, 0, 20, 1).orThrow();
+    run.sim.call(stale.mount, fs -> fs.getAttributes(run.sim.inode)).orThrow();
+
+    assertThat(run.layout().isSpread()).isTrue();
+    assertThat(run.read(stale, 0, 20)).containsOnly(1);
+    run.write(run.file, 100, 9, 2).orThrow();
+    run.write(stale, 100, 9, 3).orThrow();
+    assertThat(run.read(run.file, 100, 9)).containsOnly(3);
+  }
+
+  @Test
+  void theOnlyOpenerLeavesAFullOsd() throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 40, 1).orThrow();
+    run.truncate(10L * OBJECT);
+    run.fillOsdOf(10);
+
+    run.write(run.file, 10, 10, 2).orThrow();
+
+    assertThat(run.read(run.file, 0, 10)).containsOnly(1);
+    assertThat(run.read(run.file, 10, 10)).containsOnly(2);
+  }
+
+  @Test
+  void objectsKeepTheirPlacesForAnotherOpener() throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 40, 1).orThrow();
+    run.truncate(10L * OBJECT);
+    run.sim.open(run.sim.second);
+
+    run.assertKeepsPlacesOnAFullOsd();
+  }
+
+  @Test
+  void objectsKeepTheirPlacesForASnapshot() throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 40, 1).orThrow();
+    run.sim
+        .call(run.sim.second, fs -> fs.snapshots().create("s", SnapshotInfo.Origin.MANUAL))
+        .orThrow();
+    run.truncate(10L * OBJECT);
+
+    run.assertKeepsPlacesOnAFullOsd();
+  }
+
+  @Test
+  void aTruncateSpreadsASparseFile() throws IOException {
+    Run run = new Run();
+    long far = 1L << 27;
+
+    run.truncate(1L << 40);
+    run.write(run.file, far, 3, 1).orThrow();
+
+    assertThat(run.layout().isSpread()).isTrue();
+    assertThat(run.read(run.file, far, 3)).containsOnly(1);
+    assertThat(run.read(run.file, far / 2, 3)).containsOnly(0);
+    assertThat(run.sim.call(run.file.mount, fs -> fs.seek(run.file.handle, 0, false)))
+        .isEqualTo(Result.ok(far * OBJECT));
+    assertThat(run.sim.call(run.file.mount, fs -> fs.seek(run.file.handle, far * OBJECT, true)))
+        .isEqualTo(Result.ok((far + 3) * OBJECT));
+  }
+
+  @Test
+  void anOlderClientKeepsAFileInOneSpanAndIsLaterToldToUpgrade() throws IOException {
+    Run run = new Run();
+    ActorRef<SessionEvent> older = SimActorRefs.to(_ -> {});
+    run.openAsOlderClient(older).orThrow();
+    run.sim.pass(60);
+
+    run.write(run.file, 0, 20, 1).orThrow();
+    assertThat(run.layout().isSpread()).isFalse();
+    assertThat(run.layout().first().osds()).isEqualTo(run.layout().osds());
+
+    run.sim.cluster.mrc.sessionDied(older);
+    run.sim.pass(120);
+    run.write(run.file, 20, 40, 1).orThrow();
+    assertThat(run.read(run.file, 0, 60)).containsOnly(1);
+    assertThat(run.layout().first().osds()).doesNotContainAnyElementsOf(run.sim.cluster.stores());
+    assertThat(run.openAsOlderClient(SimActorRefs.to(_ -> {})).toString()).contains("upgrade");
+  }
+
+  @Test
+  void anOsdIsDrainedOntoOsdsThatHaveOtherParts() throws IOException {
+    Run run = new Run();
+    for (int object = 0; object < 60; object += 5) {
+      run.write(run.file, object, 5, 1).orThrow();
+    }
+    assertThat(run.sim.cluster.stores()).allMatch(run.layout()::usesStore);
+    OsdId drained = run.layout().osds().getLast().store();
+
+    run.sim.cluster.mrc.askFile(
+        new FileId(SimMrc.PARTITION.volume(), run.sim.inode),
+        new FileCommand.MoveFrom(drained, SimActorRefs.to(Result::orThrow)));
+    run.sim.pass(30);
+
+    assertThat(run.layout().usesStore(drained)).isFalse();
+    run.write(run.file, 30, 30, 2).orThrow();
+    assertThat(run.read(run.file, 0, 30)).containsOnly(1);
+    assertThat(run.read(run.file, 30, 30)).containsOnly(2);
+  }
+
+  /** A Java client that has a file open. Positions and lengths count objects. */
+  private static final class Run {
+    final ScriptedClusterSim sim;
+    final ScriptedClusterSim.File file;
+
+    Run() throws IOException {
+      sim = new ScriptedClusterSim(2, true, ClusterSimSafetyRules.ALL, SETTINGS);
+      sim.cluster.osds.forEach(
+          osd -> osd.enableSnapshots(sim.cluster, ClusterSimSafetyRules.ALL.ofSnapshots()));
+      file = sim.open(sim.cluster.mounts.getLast());
+      sim.pass(5);
+    }
+
+    ReplicaLocationList layout() {
+      return sim.cluster.mrc.describe(sim.inode).xlocs().orElseThrow();
+    }
+
+    Result<Integer> write(ScriptedClusterSim.File to, long first, int objects, int value) {
+      MemorySegment data = MemorySegment.ofArray(new byte[objects * OBJECT]).fill((byte) value);
+      Result<Integer> written =
+          sim.call(to.mount, fs -> fs.write(to.handle, first * OBJECT, data, false));
+      sim.await(to.fsync()).orThrow();
+      return written;
+    }
+
+    byte[] read(ScriptedClusterSim.File from, long first, int objects) {
+      byte[] data = new byte[objects * OBJECT];
+      MemorySegment into = MemorySegment.ofArray(data);
+      assertThat(sim.call(from.mount, fs -> fs.read(from.handle, first * OBJECT, into)))
+          .isEqualTo(Result.ok(data.length));
+      return data;
+    }
+
+    void truncate(long bytes) {
+      sim.call(file.mount, fs -> fs.truncate(sim.inode, bytes)).orThrow();
+    }
+
+    void fillOsdOf(long object) {
+      sim.cluster.runningOsd(layout().osdOf(object).store()).orElseThrow().fill();
+    }
+
+    void assertKeepsPlacesOnAFullOsd() {
+      ReplicaLocationList before = layout();
+      fillOsdOf(10);
+
+      assertThat(write(file, 10, 30, 2).toString()).contains("ENOSPC");
+
+      assertThat(layout().endingAt(40)).isEqualTo(before.endingAt(40));
+    }
+
+    Result<AttributesAndLayout> openAsOlderClient(ActorRef<SessionEvent> session) {
+      CompletableFuture<Result<AttributesAndLayout>> reply = new CompletableFuture<>();
+      sim.cluster.mrc.ask(
+          new VolumeCommand.OpenFile(sim.inode, session, SimActorRefs.to(reply::complete), false));
+      return sim.await(reply);
+    }
+  }
+}
