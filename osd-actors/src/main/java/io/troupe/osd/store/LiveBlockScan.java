@@ -27,6 +27,7 @@ public final class LiveBlockScan {
   private final Set<Integer> scanned = new TreeSet<>();
   private Optional<BackReferenceCursor> references = Optional.empty();
   private byte[] next = new byte[0];
+  private boolean hasLostIndex;
 
   /** Reads the recorded counts. */
   public LiveBlockScan(ReferencedBlockIndex index) {
@@ -61,7 +62,7 @@ public final class LiveBlockScan {
 
   /** Visits some objects, and returns whether the scan is complete. */
   public boolean step(int objects, Consumer<ReferencedBlockIndex.Entry> visitor) {
-    if (!isIndexed || scanned.size() > MAX_MERGED_SEGMENTS) {
+    if (!isIndexed || hasLostIndex || scanned.size() > MAX_MERGED_SEGMENTS) {
       List<ReferencedBlockIndex.Entry> found = index.scan(next, objects);
       for (ReferencedBlockIndex.Entry object : found) {
         visit(object, visitor);
@@ -69,6 +70,16 @@ public final class LiveBlockScan {
       }
       return found.size() < objects;
     }
+    boolean isDone = followReferences(objects, visitor);
+    // A follower may have installed the snapshot of a master that is building its index again.
+    hasLostIndex = !index.segments().isComplete();
+    if (hasLostIndex) {
+      scanned.forEach(counts::remove);
+    }
+    return isDone && !hasLostIndex;
+  }
+
+  private boolean followReferences(int objects, Consumer<ReferencedBlockIndex.Entry> visitor) {
     if (references.isEmpty()) {
       references = Optional.of(new BackReferenceCursor(index, scanned));
     }

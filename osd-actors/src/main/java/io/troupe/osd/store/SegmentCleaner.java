@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -21,7 +22,7 @@ public final class SegmentCleaner {
   private static final int ENTRY_BYTES = 2 * Integer.BYTES;
 
   /** Bitmaps in memory: 16 MiB with the default segment size. More segments take more rounds. */
-  private static final int SEGMENTS_PER_ROUND = 2048;
+  static final int SEGMENTS_PER_ROUND = 2048;
 
   private static final int HOLES_PER_STEP = 256;
 
@@ -46,7 +47,7 @@ public final class SegmentCleaner {
    * @param settled no commit that the index lacks so far adds a block below this location
    */
   public Round begin(long settled) throws IOException {
-    return new Round(settled);
+    return new Round(settled, new HashSet<>());
   }
 
   /** Runs for each round, because the directory may have been restored from a backup. */
@@ -73,6 +74,10 @@ public final class SegmentCleaner {
   public final class Round {
     private final long settled;
     private final Set<Integer> segments;
+
+    /** The segments of this round and of those that it continues. */
+    private final Set<Integer> taken;
+
     private final LiveBlockScan scan;
     private final TreeMap<Integer, BitSet> referenced = new TreeMap<>();
     private boolean isScanned;
@@ -80,7 +85,8 @@ public final class SegmentCleaner {
     private boolean hasProgressed;
     private int nextBlock;
 
-    private Round(long settled) throws IOException {
+    private Round(long settled, Set<Integer> taken) throws IOException {
+      this.taken = taken;
       this.settled = settled;
       int first = Math.max(1, index.firstReclaimableSegment());
       this.segments = new TreeSet<>(disk.list());
@@ -93,11 +99,21 @@ public final class SegmentCleaner {
       Map<Integer, Integer> recorded = scan.counts();
       forgetChanged(recorded.keySet());
       segments.stream()
+          .filter(id -> !taken.contains(id))
           .filter(id -> !(clean.containsKey(id) && recorded.containsKey(id)))
           .sorted(Comparator.comparing(clean::containsKey))
           .limit(SEGMENTS_PER_ROUND)
           .forEach(id -> referenced.put(id, new BitSet()));
       scan.include(referenced.keySet());
+      taken.addAll(referenced.keySet());
+    }
+
+    /**
+     * Begins a round for the leftovers. No segment is taken twice, or steady overwrites would keep
+     * the rounds from ending.
+     */
+    Round next() throws IOException {
+      return new Round(settled, taken);
     }
 
     private void forgetChanged(Set<Integer> among) {
@@ -118,7 +134,8 @@ public final class SegmentCleaner {
       if (isScanned) {
         forgetChanged(segments);
         hasProgressed = referenced.keySet().removeAll(clean.keySet());
-        hasLeftovers = clean.size() + referenced.size() < segments.size();
+        hasLeftovers =
+            segments.stream().anyMatch(id -> !clean.containsKey(id) && !taken.contains(id));
       }
     }
 

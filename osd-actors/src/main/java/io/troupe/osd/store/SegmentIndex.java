@@ -30,6 +30,7 @@ import java.util.function.IntPredicate;
  * <pre>
  *   key                                    value
  *   | 0 |                                  | 1 | the key at which the conversion continues |, or | 2 | once it is done
+ *   | 0 | 0 |                              none: this copy was emptied, and no conversion has begun since
  *   | 1 | segment / 256 (4) |              | stamp (8) |
  *   | 2 | segment (4) |                    | stamp (8) |
  *   | 3 | segment (4) |                    | sum of both stamps before the count (8) | live blocks (4) |
@@ -49,6 +50,7 @@ public final class SegmentIndex {
   static final int GROUP_SEGMENTS = 256;
 
   private static final byte[] STATE = {0};
+  private static final byte[] EMPTIED = {0, 0};
   private static final byte GROUP_STAMP = 1;
   private static final byte STAMP = 2;
   private static final byte COUNT = 3;
@@ -92,6 +94,9 @@ public final class SegmentIndex {
 
   /** Returns the first object key that may lack its back references. */
   Optional<byte[]> unconvertedFrom() {
+    if (records.get(index, EMPTIED).isPresent()) {
+      return Optional.of(EMPTY); // the log may have brought the end of an earlier conversion
+    }
     byte[] state = records.get(index, STATE).orElse(new byte[] {CONVERTING});
     return state[0] == COMPLETE
         ? Optional.empty()
@@ -162,6 +167,11 @@ public final class SegmentIndex {
       }
     }
     return new Page(List.copyOf(keys), OptionalInt.empty());
+  }
+
+  /** Returns the batch that must be committed before a conversion reads the first object. */
+  WriteBatch beginConversion() {
+    return putState(new WriteBatch(), Optional.of(EMPTY)).delete(index, EMPTIED);
   }
 
   WriteBatch putState(WriteBatch batch, Optional<byte[]> unconvertedFrom) {
@@ -235,7 +245,10 @@ public final class SegmentIndex {
     WriteBatch batch = new WriteBatch().reclaiming();
     for (Index index : store.indices()) {
       if (index.name().endsWith(NAME) && mayBeDamaged(store, index)) {
-        batch.deleteRange(index, KeyRange.all()).put(index, STATE, new byte[] {CONVERTING});
+        batch
+            .deleteRange(index, KeyRange.all())
+            .put(index, STATE, new byte[] {CONVERTING})
+            .put(index, EMPTIED, EMPTY);
       }
     }
     try {

@@ -115,7 +115,9 @@ final class SegmentIndexUpdater {
       startedAtMillis = clock.millis();
       settled = now;
       stamp = writer.lastStamp();
-      afterBarrier(this::convert); // a commit that has timed out may still add blocks until then
+      boolean isNew = index.unconvertedFrom().filter(from -> from.length == 0).isPresent();
+      // A commit that has timed out may still add blocks until this one completes.
+      commit(isNew ? index.beginConversion() : index.barrier(), this::convert);
     }
   }
 
@@ -179,7 +181,7 @@ final class SegmentIndexUpdater {
   private void free(SegmentCleaner.Round round) {
     try {
       if (round.free()) {
-        later(round.hasLeftovers() ? this::clean : this::end);
+        later(round.hasLeftovers() ? () -> scan(round.next()) : this::end);
         return;
       }
     } catch (NoSuchFileException e) {

@@ -325,6 +325,15 @@ final class LostIndexTest {
           assertThat(store.copy().index().segments().isComplete()).isFalse();
           assertThat(read(store, OLD)).isEqualTo((byte) 1);
         });
+    try (Store index = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
+      SegmentIndex segments = new SegmentIndex(ObjectIndexRecordStore.of(index));
+      index.commitAndWait(segments.putState(new WriteBatch(), Optional.empty()), Durability.SYNC);
+      assertThat(segments.isComplete()).as("after the end of an earlier conversion").isFalse();
+
+      index.commitAndWait(segments.beginConversion(), Durability.SYNC);
+      index.commitAndWait(segments.putState(new WriteBatch(), Optional.empty()), Durability.SYNC);
+      assertThat(segments.isComplete()).isTrue();
+    }
   }
 
   private List<Path> tables() throws IOException {

@@ -6,6 +6,7 @@ import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
+import io.troupe.lsm.WriteBatch;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -122,5 +123,48 @@ final class SegmentIndexTest {
 
     assertThat(store.records().objectReads() - before).isLessThanOrEqualTo(4 * PER_SEGMENT);
     coder.codeAll();
+  }
+
+  @Test
+  void aScanMissesNothingIfTheIndexIsReplacedByAnIncompleteOne() throws Exception {
+    write(OBJECTS, 1);
+    store.indexSegments();
+    ReferencedBlockIndex index = new ReferencedBlockIndex(store.records());
+    LiveBlockScan scan = new LiveBlockScan(index);
+    scan.include(List.of(1));
+    WriteBatch incomplete = index.segments().beginConversion();
+    index.segments().deleteReference(incomplete, 1, ObjectIndexKeys.object(FILE, 0));
+
+    store.records().commit(incomplete, Durability.SYNC).toCompletableFuture().join();
+    for (boolean isDone = false; !isDone; ) {
+      isDone = scan.step(OBJECTS, object -> {});
+    }
+
+    assertThat(scan.counts()).containsEntry(1, PER_SEGMENT);
+  }
+
+  @Test
+  void cleaningEndsAlthoughAllSegmentsKeepChanging() throws Exception {
+    int segments = SegmentCleaner.SEGMENTS_PER_ROUND + 1;
+    write(segments * PER_SEGMENT, 1);
+    SegmentCleaner.Round first =
+        new SegmentCleaner(
+                store.current().disk(), new ReferencedBlockIndex(store.records()), OBJECTS)
+            .begin(BlockMap.location(segments + 1, 0));
+    assertThat(finish(first).hasLeftovers()).isTrue();
+
+    write(segments, PER_SEGMENT);
+
+    assertThat(finish(first.next()).hasLeftovers()).isFalse();
+  }
+
+  private static SegmentCleaner.Round finish(SegmentCleaner.Round round) throws IOException {
+    while (!round.isScanned()) {
+      round.scan();
+    }
+    for (boolean isDone = false; !isDone; ) {
+      isDone = round.free();
+    }
+    return round;
   }
 }
