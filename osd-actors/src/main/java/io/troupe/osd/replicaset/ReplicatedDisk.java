@@ -278,12 +278,20 @@ public final class ReplicatedDisk implements SegmentDisk {
   @Override
   public SegmentFileHandle open(int id) throws IOException {
     try {
-      // The reclaimer may just have deleted a dead one.
-      return replicated(id, local.openOrCreate(id));
+      return replicated(id, openLocal(id));
     } catch (NoSpaceException e) {
       throw e;
     } catch (IOException e) {
       throw failed(e);
+    }
+  }
+
+  /** Reads come here, so an existing file does not wait for the syncs of directory changes. */
+  private SegmentFileHandle openLocal(int id) throws IOException {
+    try {
+      return local.open(id);
+    } catch (IOException e) {
+      return local.openOrCreate(id); // the reclaimer may just have deleted a dead one
     }
   }
 
