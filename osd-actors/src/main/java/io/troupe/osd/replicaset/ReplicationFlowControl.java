@@ -20,13 +20,12 @@ import java.util.function.Predicate;
 public final class ReplicationFlowControl {
   static final int MAX_WRITES_IN_FLIGHT = 16;
 
-  /** With this many writes in flight to all members, each window shrinks to the minimum. */
-  static final int CONGESTED_WRITES = 6 * MAX_WRITES_IN_FLIGHT;
-
   static final int MIN_WINDOW = 2;
 
-  /** Leaves buffers for the minimal windows, resends and coalesced writes. */
-  private static final int BUFFERS = 2 * CONGESTED_WRITES;
+  private static final int MAX_BUFFERS = 12 * MAX_WRITES_IN_FLIGHT;
+
+  /** The rest of the direct memory is left to the LSM store, the streams and the shards. */
+  private static final int MEMORY_DIVISOR = 4;
 
   /**
    * For a remote member that no sync waits for. Fills 600 Mbit/s at 50 ms; more would only queue in
@@ -64,10 +63,28 @@ public final class ReplicationFlowControl {
     }
   }
 
-  private final ReplicationBufferPool buffers = new ReplicationBufferPool(BUFFERS);
+  private final ReplicationBufferPool buffers;
+
+  /**
+   * With this many writes in flight to all members, each window shrinks to the minimum. The other
+   * half of the buffers is left for those windows, resends and coalesced writes.
+   */
+  private final int congestedWrites;
+
   private final AtomicInteger allWrites = new AtomicInteger();
 
   private final Map<NodeId, MemberWindow> windows = new ConcurrentHashMap<>();
+
+  /** Sizes the buffers for a process with this much direct memory. */
+  public ReplicationFlowControl(long directBytes) {
+    int count =
+        Math.clamp(
+            directBytes / MEMORY_DIVISOR / ReplicationBufferPool.BYTES,
+            MAX_WRITES_IN_FLIGHT,
+            MAX_BUFFERS);
+    this.buffers = new ReplicationBufferPool(count);
+    this.congestedWrites = count / 2;
+  }
 
   private MemberWindow of(NodeId member) {
     return windows.computeIfAbsent(member, m -> new MemberWindow());
@@ -86,7 +103,7 @@ public final class ReplicationFlowControl {
     int votes = 1;
     for (PeerSegmentClient.Member m : members) {
       MemberWindow window = of(m.node());
-      window.resize(allWrites.get() >= CONGESTED_WRITES);
+      window.resize(allWrites.get() >= congestedWrites);
       boolean counts = m.isVoter() && m.isReachable();
       boolean isAwaited =
           !m.isRemote() || (counts && 2 * votes <= voters && !isLeftToHeal(m, members, hasMissed));

@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.lsm.memory.NativeMemoryAllocator;
 import io.troupe.osd.coding.ShardBufferPool;
 import java.time.Duration;
 import java.util.function.IntSupplier;
@@ -12,7 +13,8 @@ final class SharedSetResources {
   private static final int CONCURRENT_SETS = 4;
 
   final MaintenanceScheduler scheduler = new MaintenanceScheduler();
-  final ReplicationFlowControl flowControl = new ReplicationFlowControl();
+  final ReplicationFlowControl flowControl =
+      new ReplicationFlowControl(NativeMemoryAllocator.limit());
   final ShardBufferPool shardBuffers = new ShardBufferPool();
 
   /** Held for one burst. Four idle bursts take a hard disk less than two seconds. */

@@ -55,7 +55,7 @@ class ReplicatedDiskTest {
   void open() throws IOException {
     disk =
         new ReplicatedDisk(
-            new ReplicationFlowControl(),
+            new ReplicationFlowControl(1L << 30),
             member(DirectorySegmentDisk.in(directory)),
             fakeMembers,
             new EmptyNoteStore(),
@@ -162,7 +162,7 @@ class ReplicatedDiskTest {
 
   @Test
   void aRemoteMemberThatTheQuorumNeedsGetsEveryWrite() {
-    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    ReplicationFlowControl flowControl = new ReplicationFlowControl(1L << 30);
     List<PeerSegmentClient.Member> members =
         List.of(
             new PeerSegmentClient.Member(B, true, false, true, false, false),
@@ -176,7 +176,7 @@ class ReplicatedDiskTest {
   @Test
   void aSlowNearMemberMakesWritersWaitOnlyForARemoteOneThatHasAllWrites() {
     fakeMembers.isCRemote = true;
-    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    ReplicationFlowControl flowControl = new ReplicationFlowControl(1L << 30);
     for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
       assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, m -> false)).contains(B);
     }
@@ -334,7 +334,7 @@ class ReplicatedDiskTest {
     SimSegmentDisk own = new SimSegmentDisk(1);
     disk =
         new ReplicatedDisk(
-            new ReplicationFlowControl(),
+            new ReplicationFlowControl(1L << 30),
             member(own),
             fakeMembers,
             new EmptyNoteStore(),

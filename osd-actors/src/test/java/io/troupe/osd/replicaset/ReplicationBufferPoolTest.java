@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Callers block on an empty pool, so no buffer may leak. */
 @Timeout(60)
@@ -49,10 +51,10 @@ final class ReplicationBufferPoolTest {
     replicationBufferPool.copy(block, 1).release();
   }
 
-  @Test
-  void stalledMembersLeaveBuffersForAHealthyOne() {
-    ReplicationFlowControl flowControl = new ReplicationFlowControl();
-    int stalled = 20;
+  @ParameterizedTest
+  @CsvSource({"192, 48, 10", "1024, 192, 20", "16384, 192, 20"})
+  void stalledMembersLeaveBuffersForAHealthyOne(long directMib, int buffers, int stalled) {
+    ReplicationFlowControl flowControl = new ReplicationFlowControl(directMib << 20);
     int writes = 0;
 
     for (int i = 0; i < stalled; i++) {
@@ -61,9 +63,7 @@ final class ReplicationBufferPoolTest {
       }
     }
 
-    assertThat(writes)
-        .isLessThan(
-            ReplicationFlowControl.CONGESTED_WRITES + stalled * ReplicationFlowControl.MIN_WINDOW);
+    assertThat(writes).isLessThan(buffers / 2 + stalled * ReplicationFlowControl.MIN_WINDOW);
     assertThat(admits(flowControl, stalled)).isTrue();
   }
 

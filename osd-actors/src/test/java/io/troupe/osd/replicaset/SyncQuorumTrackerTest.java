@@ -36,7 +36,7 @@ class SyncQuorumTrackerTest {
             new PeerSegmentClient.Member(hung, true, true, true, false, false),
             new PeerSegmentClient.Member(ONLINE, true, true, true, false, false)));
     quorum.others().forEach(member -> quorum.recordReply(member, false));
-    ReplicationFlowControl flowControl = new ReplicationFlowControl();
+    ReplicationFlowControl flowControl = new ReplicationFlowControl(1L << 30);
     assertThat(
             flowControl.admit(
                 List.of(new PeerSegmentClient.Member(hung, true, true, true, false, false)),

@@ -105,7 +105,7 @@ final class ReplicaSetRecoveryTest {
     nodes[A].lead(records);
     ReplicatedDisk disk =
         new ReplicatedDisk(
-            new ReplicationFlowControl(),
+            new ReplicationFlowControl(1L << 30),
             nodes[A].member,
             new Links(A),
             new ReplicatedDisk.NoteStore() {

@@ -25,7 +25,6 @@ import io.troupe.transport.ReadRedirect;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -509,7 +508,7 @@ class ReplicaSetSimTest {
         SegmentFileHandle file = disks[member].open(segment);
         for (long at = 0; at < file.sizeBytes(); at += BLOCK) {
           if (random.nextInt(4) == 0) {
-            file.write(at + 100, ByteBuffer.wrap(new byte[] {1, 2, 3}));
+            disks[member].corrupt(segment, at + 100, new byte[] {1, 2, 3});
           }
         }
       }
@@ -748,7 +747,7 @@ class ReplicaSetSimTest {
       int leadership = ++leaderships;
       disk =
           new ReplicatedDisk(
-              new ReplicationFlowControl(),
+              new ReplicationFlowControl(1L << 30),
               nodes[next].member,
               new Links(next),
               notes(),

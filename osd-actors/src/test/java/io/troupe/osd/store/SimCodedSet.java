@@ -116,7 +116,7 @@ final class SimCodedSet {
               () -> serves() ? records : node.member.index, (batch, durability) -> commit(batch));
       ReplicatedDisk replicated =
           new ReplicatedDisk(
-              new ReplicationFlowControl(),
+              new ReplicationFlowControl(1L << 30),
               node.member.member,
               new Links(node),
               new Notes(),

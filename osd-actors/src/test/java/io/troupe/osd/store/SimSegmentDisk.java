@@ -187,6 +187,11 @@ public final class SimSegmentDisk implements SegmentDisk {
     }
   }
 
+  /** Silently changes some bytes. Unlike a write, this allocates no space. */
+  synchronized void corrupt(int id, long offset, byte[] bytes) {
+    Objects.requireNonNull(files.get(id)).put((int) offset, bytes);
+  }
+
   synchronized int forces() {
     return forces;
   }

@@ -122,7 +122,7 @@ public final class SimReplicaSet implements SimOsdStorage {
     master.process.lead(records);
     ReplicatedDisk disk =
         new ReplicatedDisk(
-            new ReplicationFlowControl(),
+            new ReplicationFlowControl(1L << 30),
             master.process.member,
             members.linksOf(master.node),
             new Notes(),
