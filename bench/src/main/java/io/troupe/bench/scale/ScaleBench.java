@@ -2,6 +2,7 @@ package io.troupe.bench.scale;
 
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValueFactory;
+import io.troupe.bench.stream.ConnectionMemoryScenario;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +50,7 @@ public final class ScaleBench implements Callable<Integer> {
   List<String> ignored = new ArrayList<>();
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws Exception {
     if (labs < 1) {
       System.err.println("--labs must be at least 1, not " + labs);
       return 2;
@@ -59,7 +60,7 @@ public final class ScaleBench implements Callable<Integer> {
         : simulate();
   }
 
-  private int simulate() throws IOException {
+  private int simulate() throws Exception {
     Map<String, Double> figures = new LinkedHashMap<>();
     figures.putAll(print(labs + " home labs", HomeLabScenario.measure(labs)));
     figures.putAll(print("metadata on a disk with 20 ms delay", ColdStatScenario.measure()));
@@ -68,6 +69,12 @@ public final class ScaleBench implements Callable<Integer> {
       figures.putAll(print("a new server, and unreplicated files", FileBalanceScenario.measure()));
     }
     figures.putAll(print("the replies of a DIR with many sets", ManySetsScenario.measure()));
+    if (!isSmall) {
+      Map<String, Double> connections = ConnectionMemoryScenario.measure();
+      System.out.println("shared memory of real connections");
+      connections.forEach((name, value) -> System.out.printf("  %-42s %8.3f%n", name, value));
+      figures.putAll(connections);
+    }
     return report(figures);
   }
 
