@@ -11,6 +11,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.time.Backoff;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.store.IndexedFiles;
 import io.troupe.osd.store.IndexedFiles.IndexedFile;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -42,6 +44,10 @@ public final class FileBalancer {
 
   /** A store with nothing to move spends at most 1 % of the time on finding that out. */
   private static final int REST_PER_SCAN_TIME = 100;
+
+  /** After rounds in which no request moved a file. Each request costs an MRC a placement. */
+  private static final Backoff REFUSAL_BACKOFF =
+      new Backoff(DiskBalance.ROUND, Duration.ofMinutes(2));
 
   /** A larger file keeps a disk busy alone. */
   private static final long MAX_CONCURRENT_FILE_BYTES = 16 << 20;
@@ -87,6 +93,8 @@ public final class FileBalancer {
   private final class Progress {
     Optional<FileId> last = Optional.empty();
     long dueNanos = environment.nanos();
+    Backoff pause = REFUSAL_BACKOFF;
+    boolean isRepair;
   }
 
   private final Environment environment;
@@ -167,8 +175,8 @@ public final class FileBalancer {
 
       @Override
       public Optional<FileMover.Request> select(IndexedFile file) {
-        if (file.bytes() > bound) {
-          return Optional.empty(); // it could make the next set oversized
+        if (file.bytes() > Math.max(bound, store.bytes() / 2)) {
+          return Optional.empty(); // the rest of the set is cheaper to move
         }
         leftBytes -= file.bytes();
         return Optional.of(() -> environment.move(file, store.id(), Optional.empty()));
@@ -181,6 +189,11 @@ public final class FileBalancer {
       throws InterruptedException {
     Progress at = progress.computeIfAbsent(store.id(), _ -> new Progress());
     long startNanos = environment.nanos();
+    if (isRepair && !at.isRepair) {
+      at.dueNanos = startNanos;
+      at.pause = REFUSAL_BACKOFF;
+    }
+    at.isRepair = isRepair;
     if (!selection.wantsMore()
         || startNanos - at.dueNanos < 0
         || (!isRepair && environment.rebuildsShards())) {
@@ -189,6 +202,7 @@ public final class FileBalancer {
     AtomicInteger failures = new AtomicInteger();
     Deque<IndexedFile> page = new ArrayDeque<>();
     boolean hasSelected = false;
+    AtomicBoolean hasMoved = new AtomicBoolean();
     try (FileMover mover =
         new FileMover(FileMover.MAX_IDLE_POLLS, () -> !environment.isStopping())) {
       while (selection.wantsMore()
@@ -213,6 +227,8 @@ public final class FileBalancer {
                 if (result instanceof Result.Failed<Boolean> f) {
                   failures.incrementAndGet();
                   logFailure(store, "file " + file.id() + ": " + f.detail());
+                } else if (result.orThrow()) {
+                  hasMoved.set(true);
                 }
               });
           if (file.bytes() > MAX_CONCURRENT_FILE_BYTES || environment.servesClients()) {
@@ -223,6 +239,11 @@ public final class FileBalancer {
     }
     if (!hasSelected) {
       at.dueNanos = startNanos + REST_PER_SCAN_TIME * (environment.nanos() - startNanos);
+    } else if (hasMoved.get()) {
+      at.pause = REFUSAL_BACKOFF;
+    } else {
+      at.dueNanos = startNanos + at.pause.delay().toNanos();
+      at.pause = at.pause.next();
     }
   }
 

@@ -12,6 +12,7 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.ReplicaSetBound;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.id.FileId;
@@ -54,6 +55,8 @@ final class FileBalancerSimTest {
   private List<ReplicaSet> sets = List.of();
   private ClusterView view = ClusterView.EMPTY;
   private long inodes;
+  private long nanos;
+  private boolean refuses;
 
   private final class Osd implements FileBalancer.Environment {
     final OsdId id = new OsdId(new UUID(7, osds.size() + 1));
@@ -117,6 +120,10 @@ final class FileBalancerSimTest {
 
     @Override
     public Result<ReplicasStatus> move(IndexedFile file, OsdId from, Optional<OsdId> to) {
+      if (refuses) {
+        moves.add(file.id().inode());
+        return Result.failed(Errno.ENOSPC, "no target");
+      }
       files(from).remove(file.id().inode());
       files(to.orElse(OsdId.ofSet(2))).put(file.id().inode(), file.bytes());
       moves.add(file.id().inode());
@@ -140,7 +147,7 @@ final class FileBalancerSimTest {
 
     @Override
     public long nanos() {
-      return 0;
+      return nanos;
     }
   }
 
@@ -190,6 +197,7 @@ final class FileBalancerSimTest {
   private List<Long> run() throws InterruptedException {
     moves.clear();
     for (int round = 0; round < 60; round++) {
+      nanos += DiskBalance.ROUND.toNanos();
       view =
           new ClusterView(
               ViewVersion.NONE,
@@ -305,5 +313,30 @@ final class FileBalancerSimTest {
                 .wanting(osds.stream().skip(1).map(o -> o.id.node()).toList(), Optional.empty()));
 
     assertThat(run()).isNotEmpty();
+  }
+
+  @Test
+  void separatesFilesThatExceedTheBound() throws InterruptedException {
+    addSet(0);
+    add(0);
+    for (long inode = 1; inode <= 4; inode++) {
+      files(SET).put(inode, 3 * BOUND);
+    }
+
+    assertThat(run()).hasSize(3);
+  }
+
+  @Test
+  void asksRarelyWhileNoSetTakesFiles() throws InterruptedException {
+    addSet(0);
+    add(0);
+    for (long inode = 1; inode <= 20; inode++) {
+      files(SET).put(inode, BOUND);
+    }
+    refuses = true;
+    assertThat(run()).hasSizeBetween(1, 10);
+
+    refuses = false;
+    assertThat(run()).hasSize(19);
   }
 }
