@@ -22,11 +22,6 @@ import java.util.stream.IntStream;
  */
 public record UsableSpace(
     ClusterView view, PlacementScope scope, Redundancy redundancy, int width) {
-  /** Both are chosen by the home labs of {@code bench scale}. */
-  private static final double STRANDED_PER_USED_BYTE = 0.001;
-
-  private static final double MAX_STRANDED_SHARE = 0.07;
-
   /** Returns what would fit on empty disks. */
   public long totalBytes() {
     return project(NodeRegistration::capacityBytes);
@@ -92,24 +87,7 @@ public record UsableSpace(
     if (usesAllSpace) {
       return future;
     }
-    long fits = Math.max(future, projection.fill(sets, width, shards));
-    return future == 0 ? fits : fits - strandedBytes(osds, space, fits);
-  }
-
-  /**
-   * If one host has more space than it can use, the others must run out at the same moment. They
-   * miss that by a small part of what they store, which matters only when little is free.
-   */
-  private long strandedBytes(
-      List<RegisteredNode> osds, ToLongFunction<NodeRegistration> space, long fits) {
-    long used =
-        osds.stream()
-            .map(RegisteredNode::record)
-            .mapToLong(s -> s.capacityBytes() - space.applyAsLong(s))
-            .sum();
-    return osds.stream().map(s -> s.record().host()).distinct().count() <= redundancy.copies()
-        ? 0
-        : (long) Math.min(fits * MAX_STRANDED_SHARE, used * STRANDED_PER_USED_BYTE);
+    return Math.max(future, projection.fill(sets, width, shards));
   }
 
   private long inFutureSets(List<RegisteredNode> osds, ToLongFunction<NodeRegistration> space) {

@@ -130,7 +130,8 @@ public record PlacementCandidates(
   private List<Candidate> candidates(List<ReplicaSet> sets) {
 
     ReplicaSetBound bound = new ReplicaSetBound(view);
-    return sets.stream().map(set -> candidate(set, bound)).toList();
+    HostSpaceBalance hosts = new HostSpaceBalance(view, sets);
+    return sets.stream().map(set -> candidate(set, bound, hosts)).toList();
   }
 
   /** Whether data on this OSD or set has the given {@link Redundancy#number} and may stay there. */
@@ -171,7 +172,7 @@ public record PlacementCandidates(
   }
 
   /** Each write goes to all replicas, so the set has their lowest free space and weight. */
-  private Candidate candidate(ReplicaSet set, ReplicaSetBound bound) {
+  private Candidate candidate(ReplicaSet set, ReplicaSetBound bound, HostSpaceBalance hosts) {
     long free = Long.MAX_VALUE;
     double weight = Double.MAX_VALUE;
     double scarcity = 1;
@@ -190,7 +191,7 @@ public record PlacementCandidates(
       weight *= MAINTENANCE_FACTOR;
     }
     if (weights.origin() != PlacementWeights.Origin.PLUGIN) {
-      weight *= scarcity;
+      weight *= scarcity * hosts.factor(set);
     }
     // The last free bytes of a disk cannot make a set oversized, and may be in reach of no other.
     if (bound.isFull(set) && bound.isOversized(set, set.recordedBytes() + free)) {

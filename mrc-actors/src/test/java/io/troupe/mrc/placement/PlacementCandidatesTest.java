@@ -301,4 +301,45 @@ final class PlacementCandidatesTest {
     assertThat(candidates(viewOfDisks(1L << 40, full, starting)).awaitsSets(2)).isFalse();
     assertThat(candidates(viewOfDisks(1L << 30, full, starting)).awaitsSets(2)).isTrue();
   }
+
+  /** Returns the weights of the three pairs of three hosts, whose disks are half full. */
+  private static List<Double> pairWeights(long freeOnThirdHost) {
+    List<RegisteredNode> osds =
+        Stream.of(1, 2, 3)
+            .map(
+                n -> {
+                  long free = n == 3 ? freeOnThirdHost : 100;
+                  return NodeRegistrationFixtures.create(
+                      node(n),
+                      List.of(Role.OSD),
+                      "host" + n + ":1",
+                      Optional.empty(),
+                      2 * free,
+                      free);
+                })
+            .map(s -> new RegisteredNode(s, true, 0, 0, false, false, 0, false))
+            .toList();
+    ClusterView view =
+        new ClusterView(
+            new ViewVersion(1, 1),
+            osds,
+            List.of(),
+            Optional.empty(),
+            ProtocolVersions.NEWEST,
+            List.of(set(1, 1, 2), set(2, 1, 3), set(3, 2, 3)));
+    return candidates(view).list(2).stream().map(Candidate::weight).toList();
+  }
+
+  @Test
+  void filesAvoidASetThatOmitsAHostWhoseSpaceWouldBeLeftOver() {
+    List<Double> weights = pairWeights(200);
+
+    assertThat(weights.getFirst()).isPositive().isLessThan(1);
+    assertThat(weights).endsWith(100.0, 100.0);
+  }
+
+  @Test
+  void similarHostsGetNoPreference() {
+    assertThat(pairWeights(120)).containsExactly(100.0, 100.0, 100.0);
+  }
 }
