@@ -103,7 +103,7 @@ final class PinCollector {
         next.getValue().forEach(this::discard);
       } else {
         environment
-            .masterOf(store)
+            .masterOf(store.store())
             .ifPresent(master -> check(next.getKey(), next.getValue(), master));
       }
     }
@@ -113,7 +113,9 @@ final class PinCollector {
     inFlight++;
     var unused =
         new CacheRequest.ListVersions(VersionList.PAGE_OBJECTS)
-            .send(page.first().request(0).inSet(page.store().set()), environment.to(master))
+            .send(
+                page.first().request(0).inPart(page.store().part()).inSet(page.store().set()),
+                environment.to(master))
             .thenAccept(
                 reply -> {
                   inFlight--;

@@ -49,9 +49,15 @@ final class CacheScenarioSimTest {
     final byte[] content = new byte[FILE_BYTES];
 
     Scenario(long seed, String disabledRule, int sites, int cachesPerSite) throws IOException {
-      sim =
+      this(
           new ScriptedClusterSim(
-              seed, true, new ClusterSimSafetyRules(disabledRule), ClusterSimSettings.DEFAULT);
+              seed, true, new ClusterSimSafetyRules(disabledRule), ClusterSimSettings.DEFAULT),
+          sites,
+          cachesPerSite);
+    }
+
+    Scenario(ScriptedClusterSim sim, int sites, int cachesPerSite) {
+      this.sim = sim;
       caches = sim.cluster.addCaches(sites, cachesPerSite);
       sim.pass(5);
     }
@@ -467,5 +473,27 @@ final class CacheScenarioSimTest {
     s.sim.pass(6);
 
     assertThat(s.completeness()).isEqualTo(new ReplicaCompleteness(totalBytes, totalBytes, 0));
+  }
+
+  @Test
+  void thePinsOfAGrownFileLastAsLongAsTheirData() throws IOException {
+    Scenario s =
+        new Scenario(
+                new ScriptedClusterSim(
+                    2,
+                    true,
+                    ClusterSimSafetyRules.ALL,
+                    ClusterSimSettings.DEFAULT.withShortSpans()),
+                1,
+                1)
+            .withMigrations()
+            .withLargeFile();
+    assertThat(s.sim.cluster.mrc.describe(s.sim.inode).xlocs().orElseThrow().isSpread()).isTrue();
+    s.fill().orThrow();
+
+    s.sim.call(s.sim.second, fs -> fs.truncate(s.sim.inode, FILE_BYTES / 2)).orThrow();
+    s.sim.pass(1_810);
+
+    assertThat(s.caches.storedBytes()).isEqualTo(FILE_DISK_BYTES / 2);
   }
 }
