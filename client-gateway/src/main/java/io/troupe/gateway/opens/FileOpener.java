@@ -15,6 +15,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -316,7 +317,20 @@ public final class FileOpener implements WriteBackOpenCounts {
         result ->
             result instanceof Result.Failed<AttributesAndLayout> f
                 ? truncated.thenApply(done -> f.<Opened>as())
-                : toHandleOrClose(inode, truncated, since));
+                : toHandleOrClose(
+                    inode, then(truncated, d -> notOlderThan(result.orThrow(), d)), since));
+  }
+
+  /** Until the MRC has counted the open, another writer may have unwritten objects placed again. */
+  private CompletionStage<Result<AttributesAndLayout>> notOlderThan(
+      AttributesAndLayout opened, AttributesAndLayout truncated) {
+    return layoutVersion(truncated) < layoutVersion(opened)
+        ? describeAtMrc(opened.attributes().inode())
+        : ok(truncated);
+  }
+
+  private static int layoutVersion(AttributesAndLayout d) {
+    return d.xlocs().map(ReplicaLocationList::version).orElse(0);
   }
 
   private CompletionStage<Result<AttributesAndLayout>> openAtMrc(long inode) {

@@ -97,6 +97,29 @@ final class GrowingLayoutSimTest {
   }
 
   @Test
+  void anOpenThatArrivesAfterItsTruncateGetsTheCurrentLayout() throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 40, 1).orThrow();
+    run.sim.cluster.mrc.rewriteRequests(
+        c ->
+            c instanceof VolumeCommand.Once(_, VolumeCommand.OpenFile _)
+                ? new VolumeCommand.Describe(FileId.ROOT_INODE, SimActorRefs.to(_ -> {}))
+                : c);
+    var opening = run.sim.start(run.sim.second, fs -> fs.open(run.sim.inode, true));
+    run.sim.pass(1);
+    run.write(run.file, 0, 10, 1).orThrow();
+    run.fillOsdOf(10);
+    run.write(run.file, 10, 10, 2).orThrow();
+    assertThat(opening).isNotDone();
+
+    run.sim.cluster.mrc.rewriteRequests(c -> c);
+    long handle = run.sim.await(opening).orThrow().handle();
+    run.write(run.sim.new File(run.sim.second, handle), 10, 10, 3).orThrow();
+
+    assertThat(run.read(run.file, 10, 10)).containsOnly(3);
+  }
+
+  @Test
   void objectsKeepTheirPlacesForAnotherOpener() throws IOException {
     Run run = new Run();
     run.write(run.file, 0, 40, 1).orThrow();
