@@ -6,6 +6,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -20,10 +21,13 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Finds out which ranges of a file are allocated, and whether its OSDs have free space. */
 public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient mrc) {
@@ -43,16 +47,21 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
    * Whether the file's OSDs have that much free space, according to their last reports to the DIR.
    */
   public boolean hasFreeSpace(OpenInode open, long bytes) {
-    ReplicaLocationList layout = open.content().target().xlocs();
-    long size = open.content().sizeBytes();
-    return bytes <= 0
-        || layout.osds().stream()
-            .allMatch(
-                osd ->
-                    hasFreeSpace(
-                        osd,
-                        Math.min(bytes, layout.bytesOn(osd, size, size + bytes))
-                            / dataShards(osd)));
+    return bytes <= 0 || fits(open.content().target().xlocs(), open.content().sizeBytes(), bytes);
+  }
+
+  /** Adds up the parts on each disk, because a file's replica sets may have the same members. */
+  boolean fits(ReplicaLocationList layout, long offset, long bytes) {
+    Map<NodeId, Long> needed = new HashMap<>();
+    for (OsdId osd : layout.osds()) {
+      long share = Math.min(bytes, layout.bytesOn(osd, offset, offset + bytes)) / dataShards(osd);
+      for (RegisteredNode disk : disksOf(osd).toList()) {
+        if (needed.merge(disk.record().node(), share, Long::sum) > disk.record().freeBytes()) {
+          return false;
+        }
+      }
+    }
+    return true;
   }
 
   boolean layoutsGrow() {
@@ -100,6 +109,10 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
 
   /** One full member makes a replica set refuse writes, unless that member is offline. */
   boolean hasFreeSpace(OsdId osd, long bytes) {
+    return disksOf(osd).allMatch(service -> service.record().freeBytes() >= bytes);
+  }
+
+  private Stream<RegisteredNode> disksOf(OsdId osd) {
     ClusterView view = cluster.view();
     List<NodeId> nodes =
         osd.isSet()
@@ -107,8 +120,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
             : List.of(osd.store().node());
     return nodes.stream()
         .flatMap(node -> view.service(node).stream())
-        .filter(service -> service.online() || !osd.isSet())
-        .allMatch(service -> service.record().freeBytes() >= bytes);
+        .filter(service -> service.online() || !osd.isSet());
   }
 
   /** Finds the next data or hole at or after an offset; ENXIO beyond the end of the file. */

@@ -9,6 +9,8 @@ import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.MetadataDurability;
@@ -45,6 +47,10 @@ final class FileAllocationQueriesTest {
 
   /** Asks about a set whose master and second member are empty. */
   private static boolean hasAmpleSpace(RegisteredNode third, List<NodeId> witnesses) {
+    return queries(third, witnesses).hasAmpleSpace(OsdId.ofSet(1));
+  }
+
+  private static FileAllocationQueries queries(RegisteredNode third, List<NodeId> witnesses) {
     ReplicaSet set =
         new ReplicaSet(
             1, PartitionRecord.first(List.of(MASTER, SECOND, THIRD)), false, witnesses, 0);
@@ -70,7 +76,7 @@ final class FileAllocationQueriesTest {
         };
     RetryExecutor retry = new RetryExecutor(new SimTimer(0), Duration.ofSeconds(5));
     MetadataRpcClient mrc = new MetadataRpcClient(cluster, retry, MetadataDurability.INTERVAL);
-    return new FileAllocationQueries(cluster, mrc).hasAmpleSpace(set.osd());
+    return new FileAllocationQueries(cluster, mrc);
   }
 
   @Test
@@ -91,5 +97,21 @@ final class FileAllocationQueriesTest {
   @Test
   void aFullWitnessDoesNotCount() {
     assertThat(hasAmpleSpace(osd(THIRD, 0, true), List.of(THIRD))).isTrue();
+  }
+
+  @Test
+  void partsOnTheSameDisksShareTheirSpace() {
+    FileAllocationQueries queries = queries(osd(THIRD, 10 << 20, true), List.of());
+    ReplicaLocationList layout =
+        ReplicaLocationList.ofSpans(
+            2,
+            new StripingPolicy(1 << 20, 1),
+            List.of(OsdId.ofSet(1), OsdId.ofSet(1).inPart(1)),
+            List.of(
+                new ReplicaLocationList.Span(1, List.of(0)),
+                new ReplicaLocationList.Span(100, List.of(0, 1))));
+
+    assertThat(queries.fits(layout, 0, 10 << 20)).isTrue();
+    assertThat(queries.fits(layout, 0, 12 << 20)).isFalse();
   }
 }
