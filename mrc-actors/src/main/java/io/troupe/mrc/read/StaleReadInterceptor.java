@@ -10,10 +10,12 @@ import io.troupe.lsm.Snapshot;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.RecordCacheMiss;
 import io.troupe.mrc.placement.ExcludedOsds;
 import io.troupe.sharding.ClusterViewCache;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -23,6 +25,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.BehaviorInterceptor;
+import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -45,11 +48,17 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
    */
   private static final Duration RETRY_PERIOD = Duration.ofSeconds(15);
 
+  /** Beyond this the disk is saturated, and waiting for it slows the clients down. */
+  private static final int MAX_POOL_READS = 4_096;
+
   /** The master's reply, or the failure of the poll. */
   private record PositionReply(long polledNanos, Result<Long> position)
       implements VolumeCommand.Local {}
 
   private record RetryPoll() implements VolumeCommand.Local {}
+
+  private record PoolReadEnded(VolumeCommand.Relaxed relaxed, boolean isAnswered)
+      implements VolumeCommand.Local {}
 
   private final PartitionId partition;
   private final Store store;
@@ -68,6 +77,7 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
   private boolean pollAgain;
   private long polledNanos;
   private long wantedNanos;
+  private int poolReads;
 
   private StaleReadInterceptor(
       PartitionId partition,
@@ -122,7 +132,13 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
       VolumeCommand command,
       ReceiveTarget<VolumeCommand> volume) {
     switch (command) {
-      case VolumeCommand.Relaxed r -> read(context, r);
+      case VolumeCommand.Relaxed r -> read(context, r, poolReads < MAX_POOL_READS);
+      case PoolReadEnded e -> {
+        poolReads--;
+        if (!e.isAnswered()) {
+          read(context, e.relaxed(), false); // reports the error
+        }
+      }
       case VolumeCommand.GetPosition p -> replyWithPosition(p);
       case PositionReply h -> onPositionReply(context, h);
       case RetryPoll a -> poll(context);
@@ -133,7 +149,8 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
     return Behaviors.same();
   }
 
-  private void read(TypedActorContext<VolumeCommand> context, VolumeCommand.Relaxed relaxed) {
+  private void read(
+      TypedActorContext<VolumeCommand> context, VolumeCommand.Relaxed relaxed, boolean mayUsePool) {
     long at = nanoClock.getAsLong();
     boolean newest = isMaster.getAsBoolean(); // must precede the snapshot
     try (Snapshot now = store.snapshot()) {
@@ -149,8 +166,12 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
       }
       boolean isFresh = newest || replicaStalenessTracker.isWithin(relaxed.maxAge().toNanos(), at);
       if (isFresh || relaxed.maxAge().equals(VolumeCommand.Relaxed.ANY_AGE)) {
-        answer(
-            relaxed, new NamespaceReader(partition, records.at(now)), root -> scope(context, root));
+        var cached = new CachedMetadataReader(store, records.at(now), records, () -> mayUsePool);
+        try {
+          answer(relaxed, new NamespaceReader(partition, cached), root -> scope(context, root));
+        } catch (RecordCacheMiss miss) {
+          readOnPool(context, relaxed);
+        }
       } else {
         relaxed.refuse(Errno.EAGAIN, "partition " + partition + " may be stale on this node");
       }
@@ -159,6 +180,29 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
       }
     } catch (StoreException e) {
       relaxed.refuse(Errno.EAGAIN, corruptRecordReporter.report(e)); // another member may have it
+    }
+  }
+
+  private void readOnPool(TypedActorContext<VolumeCommand> context, VolumeCommand.Relaxed relaxed) {
+    poolReads++;
+    var pool = DispatcherSelector.fromConfig("troupe.dispatchers.metadata-reads");
+    context
+        .asJava()
+        .pipeToSelf(
+            CompletableFuture.supplyAsync(
+                () -> answerFromDisk(relaxed, root -> scope(context, root)),
+                context.asJava().getSystem().dispatchers().lookup(pool)),
+            (answered, failure) -> new PoolReadEnded(relaxed, failure == null && answered));
+  }
+
+  /** Runs on any thread. Its snapshot is at least as fresh as the one that admitted the read. */
+  private boolean answerFromDisk(VolumeCommand.Relaxed relaxed, IntFunction<PlacementScope> scope) {
+    try (Snapshot now = store.snapshot()) {
+      if (position.apply(now).isEmpty()) {
+        return false;
+      }
+      answer(relaxed, new NamespaceReader(partition, records.at(now)), scope);
+      return true;
     }
   }
 

@@ -18,14 +18,21 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.Durability;
+import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
+import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.disk.Disk;
+import io.troupe.lsm.disk.DiskFile;
+import io.troupe.lsm.disk.LocalDirectoryDisk;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.namespace.NamespaceWriter;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
 import io.troupe.mrc.namespace.TransactionCommitRecord;
 import io.troupe.mrc.namespace.UncommittedRecordOverlay;
 import io.troupe.mrc.volume.BlockingVolumeClient;
+import io.troupe.testkit.TestConditionPoller;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,6 +44,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -330,5 +338,62 @@ final class StaleReadInterceptorTest {
     entity.tell(lookup);
 
     assertThat(volume.receiveMessage(MrcNodeFixture.TIMEOUT)).isSameAs(lookup);
+  }
+
+  /** Wraps a disk so that nothing is in its page cache, and reads need a permit. */
+  private static <T> T gated(Class<T> type, T real, Semaphore gate) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("readCached")) {
+                return false;
+              }
+              if (method.getName().startsWith("read")) {
+                gate.acquire();
+                gate.release();
+              }
+              Object result = method.invoke(real, arguments);
+              return result instanceof DiskFile file ? gated(DiskFile.class, file, gate) : result;
+            }));
+  }
+
+  @Test
+  void aReadThatWaitsForTheDiskDelaysNoOtherRequest(@TempDir Path copy) throws Exception {
+    node.store().checkpoint(copy.resolve("cold"));
+    Semaphore gate = new Semaphore(1);
+    try (Store cold =
+        Store.open(
+            gated(Disk.class, LocalDirectoryDisk.in(copy.resolve("cold")), gate),
+            StoreOptions.small())) {
+      ActorRef<VolumeCommand> member =
+          node.kit()
+              .spawn(
+                  StaleReadInterceptor.intercept(
+                      Behaviors.ignore(),
+                      new PartitionId(new VolumeId(new UUID(6, volumes)), 0),
+                      cold,
+                      reader -> position(),
+                      () -> true,
+                      CompletableFuture::new,
+                      StubRemotePartitions::new,
+                      nanos::get));
+      BlockingVolumeClient other = new BlockingVolumeClient(node, member);
+      other.<Long>ask(VolumeCommand.GetPosition::new).orThrow();
+      TestProbe<Result<Attributes>> reply = node.probe();
+      gate.acquire();
+      try {
+        member.tell(
+            new VolumeCommand.Relaxed(ANY, new VolumeCommand.GetAttributes(ROOT, reply.ref())));
+        TestConditionPoller.holds("a disk read", MrcNodeFixture.TIMEOUT, gate::hasQueuedThreads);
+        other.<Long>ask(VolumeCommand.GetPosition::new).orThrow();
+      } finally {
+        gate.release();
+      }
+
+      assertThat(reply.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().inode()).isEqualTo(ROOT);
+      node.kill(member);
+    }
   }
 }
