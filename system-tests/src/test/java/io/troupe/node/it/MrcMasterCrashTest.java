@@ -3,7 +3,12 @@ package io.troupe.node.it;
 import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
@@ -12,6 +17,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,7 +71,7 @@ final class MrcMasterCrashTest {
   }
 
   private TroupeProcess mrc(NodeLaunchMode host, int number) throws IOException {
-    return node(host, "mrc" + number, "mrc", 0, "--seed", seed);
+    return node(host, "mrc" + number, "mrc", 0, "--seed", seed, "-Dtroupe.mrc.spread-above=20");
   }
 
   /** Returns the index of the live MRC that logged the highest epoch as master. */
@@ -128,5 +135,48 @@ final class MrcMasterCrashTest {
     TestConditionPoller.holds(
         "the volume", LIMIT, () -> ShellRunner.attempt(mount, "ls").status() == 0);
     application.verify();
+  }
+
+  private String troupe(String arguments) {
+    return ShellRunner.run(
+        dir,
+        TroupeProcess.command(List.of((arguments + " --node " + seed).split(" ", -1))).stream()
+            .map(word -> "'" + word + "'")
+            .collect(Collectors.joining(" ")));
+  }
+
+  /** Creates {@code project/far}, and keeps it only if it is in an added partition. */
+  private boolean makeDirectoryInAddedPartition() {
+    String inode =
+        ShellRunner.run(mount, "mkdir project/far && sync project && stat -c %i project/far");
+    boolean isAdded = PartitionId.numberOf(Long.parseLong(inode.strip())) > 0;
+    if (!isAdded) {
+      ShellRunner.run(mount, "rmdir project/far");
+    }
+    return isAdded;
+  }
+
+  @Test
+  void anAddedPartitionHasQuotasBackupsAndReplicas() throws Exception {
+    ShellRunner.run(mount, "mkdir project && for i in $(seq 30); do echo $i >project/$i; done");
+    troupe("quota set safe:/project --files 50");
+    troupe("backup create safe dest");
+    try (TroupeClient client =
+        TroupeClient.connect(
+            seed, ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
+      assertThat(troupe("chvol safe --partitions 2")).contains("has 2 metadata partitions");
+
+      assertThat(client.volumes().toCompletableFuture().get().getFirst().partitions())
+          .hasSize(2)
+          .allSatisfy(p -> assertThat(p.wanted()).hasSize(MRCS));
+      assertThatThrownBy(() -> client.admin().addPartitions("safe", 1).toCompletableFuture().get())
+          .hasMessageContaining("can only be added");
+      TestConditionPoller.holds(
+          "a directory in partition 1", LIMIT, this::makeDirectoryInAddedPartition);
+      ShellRunner.run(mount, "echo text >project/far/new && mv project/1 project/far/moved");
+      assertThat(ShellRunner.attempt(mount, "cd project/far && LC_ALL=C touch $(seq 25)").output())
+          .contains("quota exceeded");
+      troupe("backup create safe dest");
+    }
   }
 }
