@@ -5,7 +5,9 @@ import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.SiteTopology;
+import io.troupe.actors.directory.UnlistedPartition;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -141,19 +143,21 @@ public interface ClusterRpcClient {
   }
 
   /**
-   * Returns an immediate failure if the partition is known to be unreachable. For a removed volume
-   * the error is permanent, because retries would be futile and would block an unmount.
+   * Returns a failure if the partition is known to be unreachable. For a removed volume the error
+   * is permanent, because retries would be futile and would block an unmount.
    */
   default <T> Optional<CompletionStage<Result<T>>> refusal(PartitionId partition) {
     ClusterView view = view();
-    Optional<PartitionRecord> record =
-        view.volume(partition.volume())
-            .filter(v -> v.state() != VolumeRecord.State.REMOVING)
-            .flatMap(v -> v.partition(partition.number()));
-    if (record.isEmpty()) {
+    Optional<RegisteredVolume> volume =
+        view.volume(partition.volume()).filter(v -> v.state() != VolumeRecord.State.REMOVING);
+    if (volume.isEmpty()) {
       return view.equals(ClusterView.EMPTY)
           ? Optional.empty()
           : Optional.of(unreachable(Errno.ESTALE, "the volume was removed"));
+    }
+    Optional<PartitionRecord> record = volume.get().partition(partition.number());
+    if (record.isEmpty()) {
+      return Optional.of(UnlistedPartition.refusal(partition, refresh(), Errno.ESTALE));
     }
     return unreachableReason(record.get().keepers())
         .map(reason -> unreachable(Errno.EAGAIN, reason));

@@ -113,7 +113,7 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
     }
     CompletableFuture<Result<Done>> hidden =
         rpc.retry().timer().delayed(HIDE_TIMEOUT, Result.ok(Done.DONE));
-    probe(number, rpc.partitionsFrom(0), hidden);
+    probe(number, rpc.listedPartitions(), hidden);
     return hidden;
   }
 

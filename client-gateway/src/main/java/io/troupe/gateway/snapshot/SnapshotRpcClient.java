@@ -16,11 +16,11 @@ import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.rpc.UpgradeRequired;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -84,17 +84,30 @@ public record SnapshotRpcClient(
         : result;
   }
 
-  /** Returns the partitions that hold the inodes from the given one on, in ascending order. */
+  /**
+   * Returns the partitions that hold the inodes from the given one on, in ascending order. It
+   * blocks to ask the first partition, because a scan by an old view would silently omit added
+   * ones.
+   */
   List<PartitionId> partitionsFrom(long inode) {
+    int count =
+        ClusterFeature.ADDED_PARTITIONS.isEnabled(cluster.view())
+            ? PrefetchingPageIterator.await(
+                mrc.<Integer>ask(
+                    new PartitionId(volume, 0), r -> new VolumeCommand.CountPartitions(false, r)))
+            : listedPartitions().size();
+    return IntStream.range(PartitionId.numberOf(inode), count)
+        .mapToObj(number -> new PartitionId(volume, number))
+        .toList();
+  }
+
+  /** Returns the partitions in the cached view. */
+  List<PartitionId> listedPartitions() {
     return cluster
         .view()
         .volume(volume)
         .orElseThrow(() -> new FsException(Errno.ESTALE, "the volume was removed"))
-        .partitionIds()
-        .stream()
-        .filter(p -> p.number() >= PartitionId.numberOf(inode))
-        .sorted(Comparator.comparingInt(PartitionId::number))
-        .toList();
+        .partitionIds();
   }
 
   private <T> CompletionStage<Result<T>> ifSupported(Supplier<CompletionStage<Result<T>>> request) {

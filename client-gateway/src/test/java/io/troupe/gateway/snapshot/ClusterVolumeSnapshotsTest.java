@@ -165,4 +165,16 @@ final class ClusterVolumeSnapshotsTest {
   void aRemovalSucceedsEvenIfAPartitionLagsBehind() {
     assertThat(cluster.await(cluster.snapshots.remove("s1"))).isEqualTo(Result.ok(Done.DONE));
   }
+
+  @Test
+  void aScanCoversPartitionsThatTheViewLacks() {
+    cluster.protocol = ProtocolVersions.NEWEST;
+    cluster.readyPartitions = 3;
+    cluster.changedAtMrc = List.of(3L, IN_SECOND_PARTITION, 2 * IN_SECOND_PARTITION);
+
+    assertThat(reader.inodes(0, 0))
+        .toIterable()
+        .extracting(SnapshotInodeChange::inode)
+        .isEqualTo(cluster.changedAtMrc);
+  }
 }

@@ -83,6 +83,7 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
   final VolumeSnapshots snapshots = new ClusterVolumeSnapshots(rpc, data, 1);
 
   int protocol = ProtocolVersions.RELEASE_0_3;
+  int readyPartitions = 2;
   List<Integer> existing = List.of(1, 2);
   ReplicaLocationList xlocs =
       new ReplicaLocationList(1, List.of(new ReplicaLocation(STRIPING, OSDS.subList(0, 2))));
@@ -177,6 +178,7 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
         createTokens.add(c.token());
         yield reply(Optional.of(info(3)).filter(s -> createTokens.size() % 3 == 0));
       }
+      case VolumeCommand.CountPartitions _ -> reply(readyPartitions);
       case VolumeCommand.Snapshots(SnapshotRequest.Remove _) -> reply(Done.DONE);
       case VolumeCommand.Snapshots(SnapshotRequest.GetInode c)
           when !existing.contains(c.snapshot()) ->

@@ -3,6 +3,7 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NetworkDistance;
+import io.troupe.actors.directory.UnlistedPartition;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -50,10 +51,12 @@ record ActorBackedPartitionServices(
       int number,
       Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
       Consumer<Result<T>> answer) {
+    PartitionId other = new PartitionId(partition.volume(), number);
     CompletionStage<Result<T>> request =
         isMissing(number)
-            ? CompletableFuture.completedFuture(Result.failed(Errno.ENOENT))
-            : entities.ask(new PartitionId(partition.volume(), number), command::apply, timeout);
+            ? UnlistedPartition.refusal(
+                other, ClusterViewCache.get(context.getSystem()).refresh(), Errno.ENOENT)
+            : entities.ask(other, command::apply, timeout);
     whenAnswered(request, "partition " + number, answer);
   }
 
@@ -122,7 +125,7 @@ record ActorBackedPartitionServices(
                             : Result.failed(Errno.EAGAIN, peer + ": " + failure))));
   }
 
-  /** Whether the partition does not exist, since clients can send any inode number. */
+  /** Whether the cached view lacks the partition. Clients can send any inode number. */
   private boolean isMissing(int number) {
     return ClusterViewCache.get(context.getSystem())
         .view()

@@ -28,7 +28,10 @@ import org.apache.pekko.actor.typed.ActorRef;
  * raises its record. Each step is idempotent, so a failure or a new master starts again.
  */
 final class PartitionGrowth {
-  /** Clients and nodes fetch the view every second, and must know a partition before its inodes. */
+  /**
+   * Clients of release 0.3 and older take a partition that their view lacks for removed. They fetch
+   * the view every second.
+   */
   private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(4);
 
   private static final int LIMITS_AT_ONCE = 100;

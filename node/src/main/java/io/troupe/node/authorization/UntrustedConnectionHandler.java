@@ -7,6 +7,7 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.delegation.ReservedInodeRange;
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.UnlistedPartition;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -490,7 +491,7 @@ record UntrustedConnectionHandler(
           Errno.EAGAIN, "snapshots require all nodes to be upgraded");
     }
     return dirViewCache.view().partition(file.partition()).isEmpty()
-        ? AsyncResultCombinators.failed(Errno.ENOENT, "")
+        ? refuseUnlisted(file.partition())
         : eagainOnFailure(
             entities.ask(
                 file.partition(),
@@ -498,6 +499,12 @@ record UntrustedConnectionHandler(
                     new VolumeCommand.At(
                         snapshot, new VolumeCommand.GetProtection(file.inode(), name, r)),
                 MRC_TIMEOUT));
+  }
+
+  private <T> CompletionStage<Result<T>> refuseUnlisted(PartitionId partition) {
+    return dirViewCache.view().volume(partition.volume()).isEmpty()
+        ? AsyncResultCombinators.failed(Errno.ENOENT, "")
+        : UnlistedPartition.refusal(partition, dirViewCache.refresh(), Errno.ENOENT);
   }
 
   private boolean requiresParents() {
@@ -518,7 +525,7 @@ record UntrustedConnectionHandler(
 
   private CompletionStage<Result<InodePermissions>> readFromMaster(FileId file, Name name) {
     return dirViewCache.view().partition(file.partition()).isEmpty()
-        ? AsyncResultCombinators.failed(Errno.ENOENT, "")
+        ? refuseUnlisted(file.partition())
         : eagainOnFailure(
             entities.ask(
                 file.partition(),
