@@ -63,7 +63,8 @@ record ActorBackedPartitionServices(
   @Override
   public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedSizeAndMtime>> answer) {
     boolean isLost =
-        !osd.isSet() && ClusterViewCache.get(context.getSystem()).isDecommissioned(osd.node());
+        !osd.isSet()
+            && ClusterViewCache.get(context.getSystem()).isDecommissioned(osd.store().node());
     CompletionStage<Result<SyncedSizeAndMtime>> request =
         isLost
             ? CompletableFuture.completedFuture(Result.ok(SyncedSizeAndMtime.NONE))
