@@ -1,6 +1,5 @@
 package io.troupe.bench.stream;
 
-
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.SecurityMode;
 import io.troupe.actors.security.TlsContext;
