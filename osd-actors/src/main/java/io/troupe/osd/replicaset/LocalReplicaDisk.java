@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -43,6 +45,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
   private final Object watermarkLock = new Object();
   private final ReentrantLock probing = new ReentrantLock();
   private final AtomicBoolean hasReadError = new AtomicBoolean();
+  private final Set<Runnable> retirementListeners = ConcurrentHashMap.newKeySet();
   private volatile boolean isRetired;
 
   /** Guarded by this. It is replaced when the directory is, so that old files no longer count. */
@@ -121,6 +124,22 @@ public final class LocalReplicaDisk implements SegmentDisk {
     synchronized (directory) {
       isRetired = true;
     }
+    retirementListeners.forEach(Runnable::run);
+  }
+
+  /**
+   * The listener must have its files closed, because an open file keeps its space when it is
+   * deleted.
+   */
+  void addRetirementListener(Runnable listener) {
+    retirementListeners.add(listener);
+    if (isRetired) {
+      listener.run();
+    }
+  }
+
+  void removeRetirementListener(Runnable listener) {
+    retirementListeners.remove(listener);
   }
 
   boolean isRetired() {

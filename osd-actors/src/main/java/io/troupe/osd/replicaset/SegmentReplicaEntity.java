@@ -159,8 +159,16 @@ final class SegmentReplicaEntity {
                     reading,
                     memberCallbacks,
                     space);
+            ActorRef<ReplicaCommand> self = context.getSelf();
+            Runnable stop = () -> self.tell(new ReplicaEntity.Stop());
+            disk.addRetirementListener(stop);
             return Behaviors.receive(ReplicaCommand.class)
-                .onSignal(PostStop.class, s -> entity.close())
+                .onSignal(
+                    PostStop.class,
+                    s -> {
+                      disk.removeRetirementListener(stop);
+                      return entity.close();
+                    })
                 .onAnyMessage(entity::receive)
                 .build();
           } catch (IOException e) {

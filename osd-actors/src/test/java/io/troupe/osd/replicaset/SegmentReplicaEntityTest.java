@@ -273,6 +273,15 @@ final class SegmentReplicaEntityTest {
   }
 
   @Test
+  void idleSegmentOfARetiredReplicaStopsAndSoFreesItsSpace() throws Exception {
+    assertThat(write().get(30, TimeUnit.SECONDS)).isEqualTo(5);
+
+    copy.retire();
+
+    first.expectTerminated(segment, Duration.ofSeconds(30));
+  }
+
+  @Test
   void oneMessageFreesSeveralRanges() throws IOException {
     disk.create(2)
         .write(0, ByteBuffer.wrap("x".repeat(5 * 4096).getBytes(StandardCharsets.US_ASCII)));
