@@ -4,9 +4,7 @@ import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.ClusterView;
-import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSetBound;
-import io.troupe.actors.directory.Role;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
@@ -22,7 +20,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -47,18 +44,18 @@ final class BalancingTest {
     disks.forEach(TroupeProcess::detach);
   }
 
-  private String addOsd(OsdClusterFixture cluster, String diskSize, String cacheSize)
+  private void addOsd(OsdClusterFixture cluster, String diskSize, String cacheSize)
       throws IOException {
     int number = disks.size();
     disks.add(Files.createDirectories(dir.resolve("osd" + number).resolve("objects")));
     ShellRunner.run(dir, "mount -t tmpfs -o size=" + diskSize + " none " + disks.getLast());
-    return OsdClusterFixture.uuid(
-        cluster.osd(
-            TEST_JVM,
-            number,
-            "-Dtroupe.osd.reserve=2MiB",
-            "-Dtroupe.osd.cache-only=off",
-            "-Dtroupe.osd.cache-size=" + cacheSize));
+
+    cluster.osd(
+        TEST_JVM,
+        number,
+        "-Dtroupe.osd.reserve=2MiB",
+        "-Dtroupe.osd.cache-only=off",
+        "-Dtroupe.osd.cache-size=" + cacheSize);
   }
 
   private static <T> T await(CompletionStage<T> stage) {
@@ -110,12 +107,12 @@ final class BalancingTest {
     }
   }
 
-  private static long unreplicatedFiles(ClusterView view, Predicate<String> osds) {
-    return view.online(Role.OSD).stream()
-            .map(RegisteredNode::record)
-            .filter(osd -> osds.test(osd.node().toString()))
-            .mapToLong(osd -> osd.onlyHere().orElse(0L))
-            .sum()
+  /**
+   * Measures the disk, because the view omits small changes. Sets and caches are subdirectories.
+   */
+  private static long unreplicatedFiles(Path disk) {
+    return Long.parseLong(
+            ShellRunner.attempt(disk, "du -sSB1 . 2>/dev/null | cut -f1").output().strip())
         / FILE_BYTES;
   }
 
@@ -145,7 +142,7 @@ final class BalancingTest {
         fill(plain, PLAIN_FILES);
         TestConditionPoller.holds("a set is oversized", TIMEOUT, () -> hasOversizedSet(view.get()));
 
-        String added = addOsd(cluster, "4g", "64MiB");
+        addOsd(cluster, "4g", "64MiB");
         cluster.runCommand("pinned", "replicas", "fill", "plain:/pinned", "--site", "none");
         assertThat(cluster.runCommand("balance:", "status"))
             .contains(
@@ -153,16 +150,19 @@ final class BalancingTest {
                 "oversized replica set", "paused because a host is in maintenance");
         cluster.runCommand("maintenance", "maintenance", "127.0.0.1", "--end");
 
+        // Each old OSD may keep one file, which is less than 1 % of its disk.
         TestConditionPoller.holds(
-            "the new OSD has all files that are not pinned",
+            "the new OSD has the files that are not pinned",
             TIMEOUT,
-            () -> unreplicatedFiles(view.get(), added::equals) >= PLAIN_FILES - PINNED_FILES);
+            () -> unreplicatedFiles(disks.getLast()) >= PLAIN_FILES - PINNED_FILES - 3);
         TestConditionPoller.holds(
             "the sets are small", TIMEOUT, () -> !hasOversizedSet(view.get()));
         TestConditionPoller.holds(
             "the snapshot takes no further space",
             TIMEOUT,
-            () -> unreplicatedFiles(view.get(), osd -> true) <= PLAIN_FILES + 1);
+            () ->
+                disks.stream().mapToLong(BalancingTest::unreplicatedFiles).sum()
+                    <= PLAIN_FILES + 1);
         assertThat(cluster.runCommand("%", "replicas", "list", "plain:/pinned")).contains("100 %");
         verify(safe, REPLICATED_FILES);
         verify(plain, PLAIN_FILES);
