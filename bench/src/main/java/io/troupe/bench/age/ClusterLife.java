@@ -18,9 +18,6 @@ final class ClusterLife {
   private static final double FIRST_SNAPSHOT_FILL = 0.2;
   private static final double DELETED_SHARE = 0.7;
 
-  /** Allows for the directories and empty segment files of an empty cluster. */
-  private static final long EMPTY_BYTES = 4 << 20;
-
   private static final Duration PAUSE = Duration.ofMillis(500);
   private static final Duration CODING_TIME = Duration.ofSeconds(10);
   private static final String LARGE_FILE = FileWorkload.UNREPLICATED + "/large";
@@ -152,11 +149,16 @@ final class ClusterLife {
     awaitEmpty();
   }
 
-  private void awaitEmpty() throws InterruptedException {
+  private void awaitEmpty() throws IOException, InterruptedException {
     run.begin("check that the space is free");
-    while (lab.space().usedBytes() > EMPTY_BYTES) {
+    long allowed = lab.awaitRedundancy().maxBytesWhenEmpty();
+    while (lab.space().usedBytes() > allowed) {
       lab.requireAlive();
-      run.waitsFor((lab.space().usedBytes() >> 20) + " MiB are still used");
+      run.waitsFor(
+          (lab.space().usedBytes() >> 20)
+              + " MiB are still used, of "
+              + (allowed >> 20)
+              + " allowed");
       Thread.sleep(PAUSE.multipliedBy(4));
     }
     run.note((lab.space().usedBytes() >> 10) + " KiB are used");

@@ -15,6 +15,12 @@ record ClusterStatus(Config json) {
   private static final Pattern REDUNDANCY =
       Pattern.compile("partition|registry|share a host|broken link");
 
+  /** The blocks that an OSD preallocates for small writes. */
+  private static final long EMPTY_OSD_BYTES = 1 << 20;
+
+  /** The directories and small state files of three members. Sets are never removed. */
+  private static final long EMPTY_SET_BYTES = 3 * (64 << 10);
+
   /** Skips the log lines in a command's output. */
   static Config parse(String output) {
     return ConfigFactory.parseString(
@@ -46,5 +52,11 @@ record ClusterStatus(Config json) {
     return isMissing
         ? Optional.of("redundancy is not full: " + String.join("; ", concerns))
         : Optional.empty();
+  }
+
+  /** Returns what the disks for file data may hold after all files are deleted. */
+  long maxBytesWhenEmpty() {
+    return onlineAddresses().size() * EMPTY_OSD_BYTES
+        + json.getLong("copies.sets") * EMPTY_SET_BYTES;
   }
 }

@@ -45,4 +45,12 @@ final class ClusterStatusTest {
                 "a online master 100 %\nb online backup 10 %\nc offline backup -"))
         .isEqualTo(1);
   }
+
+  @Test
+  void anEmptyClusterMayKeepTheStateOfEachSet() {
+    var status =
+        new ClusterStatus(ConfigFactory.parseString("copies.sets = 64").withFallback(HEALTHY));
+
+    assertThat(status.maxBytesWhenEmpty()).isEqualTo(13L << 20);
+  }
 }
