@@ -25,6 +25,7 @@ public final class ClusterViewCache implements Extension {
   private final LatestClusterViewHolder view = new LatestClusterViewHolder();
   private volatile List<NodeId> lastKnownDirMembers = List.of();
   private volatile @Nullable NodeId self;
+  private volatile boolean hasOlderClients;
 
   /** The last result of {@link #topology}, which every replication group needs at each tick. */
   private volatile SiteTopology topology = SiteTopology.NONE;
@@ -141,7 +142,13 @@ public final class ClusterViewCache implements Extension {
   }
 
   void apply(ClusterUpdate delta) {
+    hasOlderClients = delta.hasOlderClients();
     view.update(delta);
+  }
+
+  /** Whether a client before release 0.4 was connected at the last heartbeat. */
+  public boolean hasOlderClients() {
+    return hasOlderClients;
   }
 
   /** Sets this node's id. Must be called before any component needs it. */

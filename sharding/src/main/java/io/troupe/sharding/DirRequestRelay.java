@@ -97,7 +97,7 @@ public final class DirRequestRelay {
               new DirServiceCommand.ReportPartitions(
                   c.master(), c.partitions(), proxy(c.replyTo()), c.declined());
           case DirServiceCommand.GetNews c ->
-              new DirServiceCommand.GetNews(c.known(), proxy(c.replyTo()));
+              new DirServiceCommand.GetNews(c.known(), proxy(c.replyTo()), c.knowsSpans());
           case DirServiceCommand.GetPartitions c ->
               new DirServiceCommand.GetPartitions(proxy(c.replyTo()));
           case DirServiceCommand.GetPolicies c ->

@@ -183,7 +183,8 @@ public final class Entities {
                 new ClusterUpdate(
                     ClusterViewDelta.none(dirViewCache.view().version()),
                     Optional.empty(),
-                    Optional.empty())));
+                    Optional.empty(),
+                    false)));
     Entities entities = new Entities(system, Optional.empty());
     entities.regions.putAll(regions);
     return entities;

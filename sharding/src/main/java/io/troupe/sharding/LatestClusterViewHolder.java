@@ -73,7 +73,7 @@ public final class LatestClusterViewHolder {
 
   /** Applies an update from the DIR and returns the resulting view. */
   public ClusterView update(ClusterViewDelta delta) {
-    return update(new ClusterUpdate(delta, Optional.empty(), Optional.empty()));
+    return update(new ClusterUpdate(delta, Optional.empty(), Optional.empty(), false));
   }
 
   synchronized ClusterView update(ClusterUpdate update) {

@@ -70,7 +70,7 @@ final class NodeHeartbeatActor {
   /** The DIR replies with bare news while the cluster's protocol has no policies. */
   private static ClusterUpdate asUpdate(Record reply) {
     return reply instanceof ClusterViewDelta news
-        ? new ClusterUpdate(news, Optional.empty(), Optional.empty())
+        ? new ClusterUpdate(news, Optional.empty(), Optional.empty(), false)
         : (ClusterUpdate) reply;
   }
 

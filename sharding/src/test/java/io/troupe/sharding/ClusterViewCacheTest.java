@@ -52,7 +52,8 @@ final class ClusterViewCacheTest {
               new ClusterUpdate(
                   ClusterViewDelta.none(new ViewVersion(1, 1)),
                   Optional.empty(),
-                  Optional.empty()));
+                  Optional.empty(),
+                  false));
         });
 
     assertThat(dirViewCache.refresh().toCompletableFuture().join()).isEqualTo(view(1, 2));
@@ -84,6 +85,7 @@ final class ClusterViewCacheTest {
             ClusterViewDelta.none(new ViewVersion(1, 1)),
             Optional.empty(),
             Optional.of(
-                new SiteDistances(List.of(new SiteDistances.Pair("a", "b", millis * 1_000))))));
+                new SiteDistances(List.of(new SiteDistances.Pair("a", "b", millis * 1_000)))),
+            false));
   }
 }

@@ -71,7 +71,8 @@ final class LatestClusterViewHolderTest {
     ClusterPolicies policies =
         new ClusterPolicies(
             List.of(), List.of(), List.of(new ClusterPolicies.OfSet(1, "label:a=b")));
-    view.update(new ClusterUpdate(news(0, 57, 900), Optional.of(policies), Optional.empty()));
+    view.update(
+        new ClusterUpdate(news(0, 57, 900), Optional.of(policies), Optional.empty(), false));
     view.update(news(57, 57, 901));
     assertThat(view.policies()).isEqualTo(policies);
 

@@ -10,9 +10,11 @@ import java.util.Optional;
  *
  * @param policies those of the resulting view; empty if they have not changed since the node's view
  * @param distances empty before {@link ProtocolVersions#SITES}
+ * @param hasOlderClients whether a client before release 0.4 is connected
  */
 public record ClusterUpdate(
     ClusterViewDelta news,
     Optional<ClusterPolicies> policies,
-    @AddedInLaterRelease Optional<SiteDistances> distances)
+    @AddedInLaterRelease Optional<SiteDistances> distances,
+    @AddedInLaterRelease boolean hasOlderClients)
     implements KryoSerializable {}

@@ -37,8 +37,15 @@ public sealed interface DirServiceCommand {
       @AddedInLaterRelease List<SiteDistances.Pair> roundTrips)
       implements DirServiceCommand {}
 
-  /** Requests the changes since the given view. */
-  record GetNews(ViewVersion known, ActorRef<ClusterViewDelta> replyTo)
+  /**
+   * Requests the changes since the given view. Even an idle client does so regularly.
+   *
+   * @param knowsSpans false from a client before release 0.4
+   */
+  record GetNews(
+      ViewVersion known,
+      ActorRef<ClusterViewDelta> replyTo,
+      @AddedInLaterRelease boolean knowsSpans)
       implements DirServiceCommand {}
 
   /**

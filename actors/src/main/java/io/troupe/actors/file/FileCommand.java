@@ -34,6 +34,7 @@ public sealed interface FileCommand {
    * @param gaplessFrom the session has written every byte from this offset up to the smaller of
    *     {@code sizeBytes} and {@code writtenBytes}. Empty if unknown
    * @param gaplessEpoch the truncate epoch of those writes
+   * @param knowsSpans false from a client before release 0.4
    */
   record Truncate(
       RequestAttemptContext attempt,
@@ -42,7 +43,8 @@ public sealed interface FileCommand {
       long writtenBytes,
       ActorRef<Result<AttributesAndLayout>> replyTo,
       @AddedInLaterRelease Optional<Long> gaplessFrom,
-      @AddedInLaterRelease int gaplessEpoch)
+      @AddedInLaterRelease int gaplessEpoch,
+      @AddedInLaterRelease boolean knowsSpans)
       implements Asked {}
 
   /**

@@ -28,6 +28,8 @@ public record ReplicaLocationList(
   /** A file of up to this size needs no request for its layout. */
   public static final long FIRST_SPAN_BYTES = 256L << 20;
 
+  private static final long MIN_FIRST_SPAN_BYTES = 1L << 20;
+
   /** A client that knows no spans gets an error from this OSD, instead of zeros from a real one. */
   private static final OsdId NO_OSD = new OsdId(new UUID(0, 0));
 
@@ -107,6 +109,14 @@ public record ReplicaLocationList(
     return spans.isEmpty()
         ? FIRST_SPAN_BYTES
         : spans.getLast().endObject() * striping().objectSizeBytes();
+  }
+
+  /** Returns the length below which no later version shortens the first span. */
+  public long permanentBytes() {
+    return spans.isEmpty()
+        ? MIN_FIRST_SPAN_BYTES
+        : Math.min(
+            MIN_FIRST_SPAN_BYTES, spans.getFirst().endObject() * striping().objectSizeBytes());
   }
 
   /** Returns the spans, or the implicit first one. */

@@ -246,11 +246,16 @@ public final class FileWriteState {
     return Math.max(locatedBytes, Math.min(releasedFromBytes, xlocs.placedBytes()));
   }
 
+  /** Whether this client may have written objects that only its open has kept in their places. */
+  boolean reliesOnOpen() {
+    return writesDone > 0 && sizeBytes > Math.max(locatedBytes, xlocs.permanentBytes());
+  }
+
   void applyLayout(ReplicaLocationList layout) {
     if (layout.version() > xlocs.version()) {
       long objects =
           Math.ceilDiv(Math.min(writtenBytes(), placedBytes()), xlocs.striping().objectSizeBytes());
-      if (writesDone > 0
+      if ((writesDone > 0 || writesInFlight > 0)
           && layout.isSpread()
           && !layout.endingAt(objects).equals(xlocs.endingAt(objects))) {
         recordLoss(); // the MRC had forgotten this open, and another client has ended a span early

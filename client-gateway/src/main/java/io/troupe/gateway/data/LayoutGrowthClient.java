@@ -44,6 +44,9 @@ public record LayoutGrowthClient(
 
     /** No request that is merely a precaution is sent until then. */
     private OptionalLong pausedUntilNanos = OptionalLong.empty();
+
+    /** The time of the first open, or of the last {@link OpenFileIo#verifyLayout}. */
+    OptionalLong verifiedNanos = OptionalLong.empty();
   }
 
   /**

@@ -30,9 +30,11 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,6 +60,30 @@ public record OpenFileIo(
   public void opened(OpenInode open) {
     open.sizeRefresh().markRefreshed(now());
     open.osdTruncateCheck().markRefreshed(now());
+    if (open.growth().verifiedNanos.isEmpty()) {
+      open.growth().verifiedNanos = OptionalLong.of(now());
+    }
+  }
+
+  /**
+   * Records a loss if objects that this client wrote were placed elsewhere while the MRC had
+   * forgotten this open. Call once the size is durable, because objects below it keep their places.
+   *
+   * @param mayHaveLapsed whether the MRC may have forgotten the open since a time
+   */
+  public CompletionStage<Result<Done>> verifyLayout(OpenInode open, LongPredicate mayHaveLapsed) {
+    long asked = now();
+    if (!open.content().reliesOnOpen()
+        || !growth.space().layoutsGrow()
+        || !mayHaveLapsed.test(open.growth().verifiedNanos.orElse(asked))) {
+      return done();
+    }
+    return map(
+        describe(open, 0),
+        _ -> {
+          open.growth().verifiedNanos = OptionalLong.of(asked);
+          return Done.DONE;
+        });
   }
 
   private long now() {

@@ -23,6 +23,7 @@ import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
+import io.troupe.gateway.session.SessionLeaseRenewer;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
@@ -261,7 +262,7 @@ record FileHandleOperations(
     return open == null
         ? badHandle(handle)
         : space
-            .withLayout(open, () -> flush.flush(open, level))
+            .withLayout(open, () -> flushAndVerify(open, level))
             .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, idempotency));
   }
 
@@ -312,8 +313,7 @@ record FileHandleOperations(
   CompletionStage<SyncOutcome> sync() {
     return flushAll(
             open ->
-                flush
-                    .flush(open, FlushDurabilityLevel.FSYNC)
+                flushAndVerify(open, FlushDurabilityLevel.FSYNC)
                     .thenApply(open::withWriteErrorForVolumeSync))
         .thenApply(
             synced -> {
@@ -342,6 +342,15 @@ record FileHandleOperations(
                 : flush
                     .flush(open, FlushDurabilityLevel.STABLE)
                     .thenApply(r -> FileFlusher.meansDeleted(r) ? Result.ok(Done.DONE) : r));
+  }
+
+  private CompletionStage<Result<Done>> flushAndVerify(OpenInode open, FlushDurabilityLevel level) {
+    SessionLeaseRenewer leases = opener.openTracker().leases();
+    return then(
+        flush.flush(open, level),
+        _ ->
+            content.verifyLayout(
+                open, since -> leases.mayHaveLapsed(open.file().partition(), since)));
   }
 
   private CompletionStage<Result<Done>> flushAll(

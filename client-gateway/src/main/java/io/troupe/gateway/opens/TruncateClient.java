@@ -74,7 +74,8 @@ record TruncateClient(
                     writtenBytes,
                     r,
                     kept.flatMap(Written::gaplessFrom),
-                    kept.map(Written::truncateEpoch).orElse(0)));
+                    kept.map(Written::truncateEpoch).orElse(0),
+                    true));
     CompletionStage<Result<AttributesAndLayout>> noted =
         reply.whenComplete(
             (result, failure) -> {

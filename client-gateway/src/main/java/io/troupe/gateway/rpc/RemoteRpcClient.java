@@ -282,7 +282,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             DIR,
             r ->
                 new ClientRequestEnvelope.ToDirectory(
-                    new DirServiceCommand.GetNews(view.get().version(), r)),
+                    new DirServiceCommand.GetNews(view.get().version(), r, true)),
             timeout,
             List.of());
     return answer.thenApply(

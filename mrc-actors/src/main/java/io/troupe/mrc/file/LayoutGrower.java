@@ -68,7 +68,9 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
             .map(ReplicaLocationList::placedBytes)
             .orElse(ReplicaLocationList.FIRST_SPAN_BYTES);
     long written = Math.max(0, c.writtenBytes());
-    return c.sizeBytes() <= Math.max(placed, written) || c.sizeBytes() > Attributes.MAX_SIZE_BYTES
+    return !c.knowsSpans()
+            || c.sizeBytes() <= Math.max(placed, written)
+            || c.sizeBytes() > Attributes.MAX_SIZE_BYTES
         ? done()
         : growIf(
             new Request(written, c.sizeBytes(), Optional.empty(), state.migration()),

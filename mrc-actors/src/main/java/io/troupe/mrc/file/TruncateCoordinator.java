@@ -44,6 +44,7 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
                 holder == 0
                     ? new VolumeCommand.Describe(file.inode(), r)
                     : new VolumeCommand.Held(holder, new VolumeCommand.Describe(file.inode(), r)))
+        .thenApply(found -> t.knowsSpans() ? found : unlessSpread(found))
         .thenCompose(this::ifAllOsdsReply)
         .thenCompose(
             found ->
@@ -70,6 +71,18 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
             "an OSD is offline, slow or full and has not truncated the file yet, which another"
                 + " client may have open")
         : begun;
+  }
+
+  /** An older client sends the truncate of O_TRUNC along with its open, which is refused. */
+  private Result<AttributesAndLayout> unlessSpread(Result<AttributesAndLayout> found) {
+    return found instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
+            && d.xlocs().filter(ReplicaLocationList::isSpread).isPresent()
+        ? Result.failed(
+            Errno.EOPNOTSUPP,
+            "file "
+                + file.inode()
+                + " has grown onto further OSDs; upgrade this client to release 0.4 or later")
+        : found;
   }
 
   private static boolean isUnknown(Result<AttributesAndLayout> committed) {

@@ -3,6 +3,7 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.LayoutGrowthLimits;
@@ -18,7 +19,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Keeps the growth of layouts from changing the place of any object that a client or a snapshot
  * relies on. A client before release 0.4 takes the first span for endless, so no file gets a second
- * one while such a client uses the partition.
+ * one while such a client is connected.
  */
 final class LayoutGrowthGuard {
   /** Clients renew their sessions and report their sizes every few seconds. */
@@ -30,6 +31,7 @@ final class LayoutGrowthGuard {
   private final LongSupplier nanos;
   private final BooleanSupplier isEnabled;
   private long olderClientUntilNanos;
+  private long noReleaseUntilNanos;
 
   LayoutGrowthGuard(
       NamespaceReader namespace,
@@ -43,6 +45,12 @@ final class LayoutGrowthGuard {
     this.nanos = nanos;
     this.isEnabled = isEnabled;
     this.olderClientUntilNanos = nanos.getAsLong();
+    this.noReleaseUntilNanos = olderClientUntilNanos;
+  }
+
+  /** An evicted client relies on its opens until it has noticed the eviction. */
+  void clientEvicted() {
+    noReleaseUntilNanos = nanos.getAsLong() + ClientStatus.EVICTION_NOTICE.toNanos();
   }
 
   /** Notes a client's request. Until all nodes are upgraded, every client acts as an older one. */
@@ -77,11 +85,16 @@ final class LayoutGrowthGuard {
         layout.isSpread()
             || (nanos.getAsLong() - olderClientUntilNanos >= 0 && opens.allKnowSpans(inode));
     boolean isReleased =
-        maySpread && releasedBy.isPresent() && opens.isOpenOnlyBy(inode, releasedBy);
+        maySpread
+            && releasedBy.isPresent()
+            && nanos.getAsLong() - noReleaseUntilNanos >= 0
+            && opens.isOpenOnlyBy(inode, releasedBy);
     long used = Math.max(file.attributes().sizeBytes(), namespace.largestSize(inode));
     return Result.ok(
         new LayoutGrowthLimits(
-            file, Math.max(used, isReleased ? 0 : layout.placedBytes()), maySpread));
+            file,
+            Math.max(used, isReleased ? layout.permanentBytes() : layout.placedBytes()),
+            maySpread));
   }
 
   /** Synced, because data in a span that the MRC has forgotten would be lost. */

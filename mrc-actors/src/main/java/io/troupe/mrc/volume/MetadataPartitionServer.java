@@ -279,6 +279,11 @@ final class MetadataPartitionServer {
     }
   }
 
+  /** Call every few seconds while the DIR reports a client before release 0.4. */
+  void olderClientConnected() {
+    layouts.heardFrom(false);
+  }
+
   private boolean isInProgress(RequestAttemptContext attempt) {
     return crossPartitionHandler.isInProgress(attempt);
   }
@@ -563,6 +568,7 @@ final class MetadataPartitionServer {
 
   private void evict(VolumeCommand.EvictClient c) {
     clients.evict(partition, c.id());
+    layouts.clientEvicted();
     delegationHandler.saveRecords();
     delegationHandler.scheduleTick();
     change(QueuedMetadataChange.sync(c.replyTo()::tell));

@@ -424,6 +424,9 @@ public final class VolumeEntity {
   }
 
   private void applyDirView() {
+    if (ClusterViewCache.get(context.getSystem()).hasOlderClients()) {
+      server.olderClientConnected();
+    }
     ClusterView view = ClusterViewCache.get(context.getSystem()).view();
     view.volume(partition.volume())
         .ifPresent(

@@ -250,7 +250,14 @@ final class FileEntityTest {
   private void truncate(long size) {
     entity.tell(
         new FileCommand.Truncate(
-            attempt, size, Optional.of(session.ref()), 0, answers.ref(), Optional.empty(), 0));
+            attempt,
+            size,
+            Optional.of(session.ref()),
+            0,
+            answers.ref(),
+            Optional.empty(),
+            0,
+            true));
   }
 
   /** Answers the probes that all OSDs get before the truncate is committed. */
@@ -336,7 +343,7 @@ final class FileEntityTest {
     for (boolean wasCommitted : new boolean[] {false, true}) {
       entity.tell(
           new FileCommand.Truncate(
-              again, 100, Optional.empty(), 0, answers.ref(), Optional.empty(), 0));
+              again, 100, Optional.empty(), 0, answers.ref(), Optional.empty(), 0, true));
       describe(described(10, 0));
       expectOsdTruncates(0, 0, DONE, Result.failed(Errno.EBUSY, "away"));
       VolumeCommand.Once once = entityProbes.expectVolumeCommand(VolumeCommand.Once.class);

@@ -11,9 +11,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.FileMigrationProgress;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingTruncate;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.MrcNodeFixture;
 import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.file.FileEntity;
@@ -29,6 +31,7 @@ import java.util.UUID;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateStore;
 import org.junit.jupiter.api.AutoClose;
@@ -75,7 +78,7 @@ final class FileRecoveryTest {
     var attempt = VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, 1), false);
     file.tell(
         new FileCommand.Truncate(
-            attempt, 0, Optional.empty(), 0, node.system().ignoreRef(), Optional.empty(), 0));
+            attempt, 0, Optional.empty(), 0, node.system().ignoreRef(), Optional.empty(), 0, true));
     next(ReplicaCommand.Truncate.class).replyTo().tell(DONE);
     next(ReplicaCommand.Truncate.class);
     assertThat(stored().pendingTruncate()).contains(new PendingTruncate(1, 0));
@@ -86,6 +89,32 @@ final class FileRecoveryTest {
     assertThat(repeated.truncateEpoch()).isEqualTo(1);
     repeated.replyTo().tell(DONE);
     awaitStored(state -> state.pendingTruncate().isEmpty());
+  }
+
+  @Test
+  void sizeRecoveryDoesNotWaitForAPartOnADecommissionedOsd() {
+    OsdId lost = OsdId.of("3f2a9c1e-7b54-4d08-9e61-5c0a7d2b8f13");
+    node.decommissioned(lost);
+    TestProbe<Result<SyncedSizeAndMtime>> answer = node.probe();
+
+    node.kit()
+        .spawn(
+            Behaviors.<VolumeCommand>setup(
+                context -> {
+                  new ActorBackedPartitionServices(
+                          context,
+                          volume.partition(),
+                          volume.probes().entities(),
+                          MrcNodeFixture.TIMEOUT)
+                      .askSyncedEnd(lost.inPart(3), id.inode(), answer.ref()::tell);
+                  return Behaviors.receiveMessage(
+                      message -> {
+                        ((ActorBackedPartitionServices.ScheduledAction) message).action().run();
+                        return Behaviors.stopped();
+                      });
+                }));
+
+    answer.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(SyncedSizeAndMtime.NONE));
   }
 
   @Test

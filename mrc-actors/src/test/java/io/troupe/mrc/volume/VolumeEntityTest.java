@@ -364,14 +364,14 @@ final class VolumeEntityTest {
     ActorRef<SessionEvent> session = node.<SessionEvent>probe().ref();
     files.tell(
         new FileCommand.Truncate(
-            attempt(1), 0, Optional.of(session), 0, answers.ref(), Optional.empty(), 0));
+            attempt(1), 0, Optional.of(session), 0, answers.ref(), Optional.empty(), 0, true));
     expectOsdTruncate(0, 0).replyTo().tell(DONE); // the probe
     expectOsdTruncate(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
     assertThat(answers.receiveMessage(MrcNodeFixture.TIMEOUT).orThrow().truncatePending()).isTrue();
 
     files.tell(
         new FileCommand.Truncate(
-            attempt(2), 8_000, Optional.of(session), 0, answers.ref(), Optional.empty(), 0));
+            attempt(2), 8_000, Optional.of(session), 0, answers.ref(), Optional.empty(), 0, true));
     expectOsdTruncate(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
     expectOsdTruncate(0, 0).replyTo().tell(DONE);
     expectOsdTruncate(2, 0).replyTo().tell(DONE);

@@ -369,7 +369,8 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
             c.writtenBytes(),
             c.replyTo(),
             c.gaplessFrom(),
-            c.gaplessEpoch());
+            c.gaplessEpoch(),
+            c.knowsSpans());
     // An open file may have been opened by another user.
     UserIdentity identity =
         c.session().isPresent() ? anyUserOfKey() : UserIdentity.of(grant(), uidOf(c.attempt()));

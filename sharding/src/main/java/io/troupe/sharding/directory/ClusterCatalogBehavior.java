@@ -32,6 +32,7 @@ import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.joining.FencedNodes;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,9 @@ final class ClusterCatalogBehavior
 
   /** The retry delay for an MRC that does not know the volume yet. */
   private static final Duration EAGAIN_RETRY_DELAY = Duration.ofMillis(100);
+
+  /** A client that has not asked for the view for this long counts as disconnected. */
+  private static final Duration OLDER_CLIENT_TIMEOUT = Duration.ofSeconds(15);
 
   private record Retry() implements DirServiceCommand.Local {}
 
@@ -101,6 +105,7 @@ final class ClusterCatalogBehavior
 
   private boolean hasOverflow;
   private boolean opened;
+  private Instant olderClientUntil = Instant.MIN;
 
   /** The latest round. Its {@link Planned} message is dropped if the stash overflows. */
   private CompletableFuture<?> planning = CompletableFuture.completedFuture(null);
@@ -183,10 +188,7 @@ final class ClusterCatalogBehavior
         .onCommand(Open.class, this::open)
         .onCommand(command -> !opened, (state, command) -> Effect().stash())
         .onCommand(DirServiceCommand.Heartbeat.class, this::heartbeat)
-        .onCommand(
-            DirServiceCommand.GetNews.class,
-            (state, c) ->
-                Effect().reply(c.replyTo(), core.changesSince(state, c.known(), time.instant())))
+        .onCommand(DirServiceCommand.GetNews.class, this::news)
         .onCommand(DirServiceCommand.CreateVolume.class, this::create)
         .onCommand(DirServiceCommand.RemoveVolume.class, this::remove)
         .onCommand(
@@ -374,6 +376,13 @@ final class ClusterCatalogBehavior
     return next.isEmpty() ? Effect().none() : Effect().persist(next.get()).thenRun(this::publish);
   }
 
+  private Effect<ClusterCatalogState> news(ClusterCatalogState state, DirServiceCommand.GetNews c) {
+    if (!c.knowsSpans()) {
+      olderClientUntil = time.instant().plus(OLDER_CLIENT_TIMEOUT);
+    }
+    return Effect().reply(c.replyTo(), core.changesSince(state, c.known(), time.instant()));
+  }
+
   private Effect<ClusterCatalogState> heartbeat(
       ClusterCatalogState state, DirServiceCommand.Heartbeat beat) {
     if (FencedNodes.get(context.getSystem()).contains(beat.service().node())) {
@@ -415,7 +424,8 @@ final class ClusterCatalogBehavior
                   : new ClusterUpdate(
                       update.news(),
                       update.policies(),
-                      Optional.of(distances.published(state.policies()))));
+                      Optional.of(distances.published(state.policies())),
+                      time.instant().isBefore(olderClientUntil)));
     } else {
       beat.replyTo().tell(core.changesSince(state, beat.known(), time.instant()));
     }

@@ -116,7 +116,7 @@ final class ClusterViewDeltaTracker {
     boolean isKnown =
         !news.since().equals(ViewVersion.NONE) && news.since().number() >= policiesChangedAt;
     return new ClusterUpdate(
-        news, isKnown ? Optional.empty() : Optional.of(policies), Optional.empty());
+        news, isKnown ? Optional.empty() : Optional.of(policies), Optional.empty(), false);
   }
 
   /** The full current view. */

@@ -3,6 +3,8 @@ package io.troupe.sharding.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
@@ -118,7 +120,7 @@ final class DirServiceEntityTest {
 
   private ClusterView view() {
     TestProbe<ClusterViewDelta> probe = kit.createTestProbe(ClusterViewDelta.class);
-    directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, probe.ref()));
+    directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, probe.ref(), true));
     return ClusterView.EMPTY.with(probe.receiveMessage(LIMIT));
   }
 
@@ -148,6 +150,49 @@ final class DirServiceEntityTest {
     expectRequest(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
     assertThat(creator.receiveMessage(LIMIT).orThrow().state())
         .isEqualTo(VolumeRecord.State.ACTIVE);
+  }
+
+  @Test
+  void nodesLearnOfAnIdleOlderClient() {
+    view();
+    assertThat(upgradedHeartbeat().hasOlderClients()).isFalse();
+
+    TestConditionPoller.holds(
+        "the client is reported",
+        LIMIT,
+        () -> {
+          directory.tell(
+              new DirServiceCommand.GetNews(ViewVersion.NONE, kit.system().ignoreRef(), false));
+          return upgradedHeartbeat().hasOlderClients();
+        });
+  }
+
+  private ClusterUpdate upgradedHeartbeat() {
+    var node =
+        NodeRegistrationFixtures.create(
+            new NodeId(new UUID(0, 1)),
+            List.of(Role.MRC, Role.OSD),
+            "h:1",
+            StreamEndpoints.LISTENING,
+            1_000,
+            10,
+            Optional.of(Build.ofThisProcess()));
+    TestProbe<Record> replies = kit.createTestProbe();
+    // The DIR replies with bare news until it has raised the protocol.
+    return replies.awaitAssert(
+        LIMIT,
+        () -> {
+          directory.tell(
+              new DirServiceCommand.Heartbeat(
+                  node,
+                  ViewVersion.NONE,
+                  replies.ref().narrow(),
+                  Optional.empty(),
+                  Optional.empty(),
+                  Optional.of(replies.ref().narrow()),
+                  List.of()));
+          return replies.expectMessageClass(ClusterUpdate.class, LIMIT);
+        });
   }
 
   @Test
@@ -409,7 +454,7 @@ final class DirServiceEntityTest {
     mastership.set(new GroupMasterLease(new MasterEpoch(7), Instant.EPOCH));
     assertThat(refusal()).isInstanceOf(Result.Failed.class);
     TestProbe<ClusterViewDelta> unanswered = kit.createTestProbe(ClusterViewDelta.class);
-    directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, unanswered.ref()));
+    directory.tell(new DirServiceCommand.GetNews(ViewVersion.NONE, unanswered.ref(), true));
     unanswered.expectNoMessage(QUIET);
 
     mastership.set(mastershipOf(7));

@@ -8,10 +8,13 @@ import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
 import io.troupe.osd.replica.SimOsd;
@@ -20,10 +23,14 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the cluster simulators with files whose first span has one object. */
 final class GrowingLayoutSimTest {
@@ -178,6 +185,61 @@ final class GrowingLayoutSimTest {
   }
 
   @Test
+  void anOlderClientCannotTruncateASpreadFile() throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 20, 1).orThrow();
+    var attempt = VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, 1), false);
+    CompletableFuture<Result<AttributesAndLayout>> reply = new CompletableFuture<>();
+
+    run.sim.cluster.mrc.askFile(
+        new FileId(SimMrc.PARTITION.volume(), run.sim.inode),
+        new FileCommand.Truncate(
+            attempt,
+            0,
+            Optional.empty(),
+            0,
+            SimActorRefs.to(reply::complete),
+            Optional.empty(),
+            0,
+            false));
+
+    assertThat(run.sim.await(reply).toString()).contains("upgrade");
+    assertThat(run.read(run.file, 0, 20)).containsOnly(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 10})
+  void fsyncFailsIfAForgottenOpenWroteToAReleasedRange(int secondsSinceReturn) throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 40, 1).orThrow();
+    run.truncate(10L * OBJECT);
+    run.sim.pass(5);
+    run.sim.cluster.mrc.rewriteRequests(
+        c ->
+            c instanceof VolumeCommand.RenewSession
+                    || c instanceof VolumeCommand.Once(_, VolumeCommand.ReportSize _)
+                ? new VolumeCommand.Describe(FileId.ROOT_INODE, SimActorRefs.to(_ -> {}))
+                : c);
+    MemorySegment data = MemorySegment.ofArray(new byte[10 * OBJECT]);
+    run.sim
+        .call(run.file.mount, fs -> fs.write(run.file.handle, 10L * OBJECT, data, false))
+        .orThrow();
+    run.evictAll();
+    ReplicaLocationList before = run.layout();
+    assertThat(run.release().spans()).as("during the notice").isEqualTo(before.spans());
+    run.sim.pass(6);
+    run.fillOsdOf(10);
+    assertThat(run.release().osdOf(10)).isNotEqualTo(before.osdOf(10));
+
+    run.sim.cluster.mrc.rewriteRequests(c -> c);
+    run.sim.pass(secondsSinceReturn);
+
+    assertThat(run.sim.await(run.file.fsync()).toString()).contains("EIO");
+    run.write(run.file, 10, 10, 3).orThrow();
+    assertThat(run.read(run.sim.open(run.sim.second), 10, 10)).containsOnly(3);
+  }
+
+  @Test
   void anOsdIsDrainedOntoOsdsThatHaveOtherParts() throws IOException {
     Run run = new Run();
     for (int object = 0; object < 60; object += 5) {
@@ -236,6 +298,29 @@ final class GrowingLayoutSimTest {
 
     void fillOsdOf(long object) {
       sim.cluster.runningOsd(layout().osdOf(object).store()).orElseThrow().fill();
+    }
+
+    void evictAll() {
+      CompletableFuture<Result<List<ClientStatus>>> listed = new CompletableFuture<>();
+      sim.cluster.mrc.ask(
+          new VolumeCommand.ListClients("", false, SimActorRefs.to(listed::complete)));
+      for (ClientStatus client : sim.await(listed).orThrow()) {
+        sim.cluster.mrc.ask(new VolumeCommand.EvictClient(client.id(), SimActorRefs.to(_ -> {})));
+      }
+    }
+
+    /** Releases the objects beyond the file's size, as another client. */
+    ReplicaLocationList release() {
+      CompletableFuture<Result<ReplicaLocationList>> reply = new CompletableFuture<>();
+      sim.cluster.mrc.askFile(
+          new FileId(SimMrc.PARTITION.volume(), sim.inode),
+          new FileCommand.Grow(
+              layout().version(),
+              0,
+              0,
+              Optional.of(SimActorRefs.to(_ -> {})),
+              SimActorRefs.to(reply::complete)));
+      return sim.await(reply).orThrow();
     }
 
     void assertKeepsPlacesOnAFullOsd() {

@@ -13,6 +13,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,7 +30,7 @@ final class GrowingFileTest {
   @TempDir Path dir;
 
   @Test
-  void survivesSnapshotsADrainAndACodeAndLeavesNothingBehind() throws Exception {
+  void survivesSnapshotsBackupsADrainAndACodeAndLeavesNothingBehind() throws Exception {
     try (MultiTenantClusterFixture tenants = new MultiTenantClusterFixture(dir);
         TroupeClient team = tenants.cluster.connect(tenants.key("team", "--volume home"))) {
       for (String name : List.of("osd2", "osd3")) {
@@ -56,6 +57,8 @@ final class GrowingFileTest {
       get(home.createSnapshot("second"));
       assertHolds(restricted, "/.snapshots/first" + FILE, far.get(), 1);
 
+      assertBackupsRestore(tenants, far.get());
+
       OsdId drained = storesWithData(tenants).getFirst();
       get(tenants.operator.drainOsd(drained.node(), true));
       TestConditionPoller.holds(
@@ -78,6 +81,29 @@ final class GrowingFileTest {
       get(home.listSnapshots()).forEach(snapshot -> get(home.removeSnapshot(snapshot.name())));
       TestConditionPoller.holds(
           "all parts are gone", LIMIT, () -> storesWithData(tenants).isEmpty());
+    }
+  }
+
+  /** The incremental backup has an overwrite of several parts, and data in a new span. */
+  private void assertBackupsRestore(MultiTenantClusterFixture tenants, long far)
+      throws IOException {
+    Path backups = dir.resolve("backups");
+    long overwritten = far + (OBJECTS << 20);
+    write(tenants.home, 0, 4);
+    write(tenants.home, overwritten, 5);
+    tenants.output("Z-1 of volume home is complete", "backup create home " + backups);
+    write(tenants.home, overwritten, 6);
+    write(tenants.home, 4 * far, 7);
+    tenants.output("Z-2 of volume home is complete", "backup create home " + backups);
+
+    tenants.output("Z-2 to volume copy", "backup restore " + backups + " copy");
+
+    try (TroupeVolume copy = get(tenants.operator.openVolume("copy"))) {
+      assertHolds(copy, FILE, 0, 4);
+      assertHolds(copy, FILE, far, 2);
+      assertHolds(copy, FILE, overwritten, 6);
+      assertHolds(copy, FILE, 2 * far, 0);
+      assertHolds(copy, FILE, 4 * far, 7);
     }
   }
 

@@ -153,6 +153,8 @@ final class PreviousReleaseUpgradeTest {
 
       assertThat(ShellRunner.attempt(older, "tail -c 4 large").output())
           .contains("Operation not supported");
+      assertThat(ShellRunner.attempt(older, "true > large").status()).isNotZero();
+      assertThat(ShellRunner.run(mountPoint(), "tail -c 4 large")).contains("tail");
       TestConditionPoller.holds(
           "the MRC logs the cause", LIMIT, () -> outputs().contains("event=client-too-old"));
     } finally {
