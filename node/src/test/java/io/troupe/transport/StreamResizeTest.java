@@ -2,6 +2,7 @@ package io.troupe.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -77,7 +78,10 @@ final class StreamResizeTest {
   }
 
   private ObjectStreamSettings settings(String overrides) {
-    return ObjectStreamSettings.of(ObjectStreamSettingsFixture.config(PATIENT + overrides), tls);
+    return ObjectStreamSettings.of(
+        ConfigFactory.parseString(PATIENT + overrides)
+            .withFallback(ConfigFactory.load().getConfig("troupe.stream")),
+        tls);
   }
 
   private StreamEndpoint server(String route, String overrides) {
