@@ -121,7 +121,11 @@ final class ReplicatedPartitionSim {
   private final long clientTimeout;
   private final boolean stressesLeases;
 
+  /** In some runs, a member that does not serve applies entries so much more slowly. */
+  final int applySlowdown;
+
   ReplicatedPartitionSim(long seed, Set<ReplicatedPartitionSafetyRule> rules) {
+    this.applySlowdown = seed % 16 == 14 ? 100 : 1;
     this.random = new SplittableRandom(seed);
     this.events = new SimEventLoop(random);
     this.rules = rules;

@@ -140,7 +140,8 @@ final class SimPartitionLogMember {
       case ReplicatedLogAction.Commit(long index) -> {
         sim.committed(entries.subMap(applied, false, index, true).values());
         committed = Math.max(committed, index);
-        node.schedule(sim.between(10, 3_000), () -> apply(index));
+        long slowdown = servingEpoch == 0 ? sim.applySlowdown : 1;
+        node.schedule(sim.between(10, 3_000) * slowdown, () -> apply(index));
       }
       case ReplicatedLogAction.Serve(long epoch) -> {
         logEpoch = epoch;
