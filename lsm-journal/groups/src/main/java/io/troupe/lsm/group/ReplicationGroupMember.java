@@ -62,10 +62,6 @@ public final class ReplicationGroupMember implements AutoCloseable {
   private final SnapshotInstaller snapshotInstaller;
   private final SnapshotReceiver receiver;
   private final LogTrimmer trim;
-
-  /** Whether {@link #limitLog} has set a limit, which also holds while a member lags. */
-  private boolean hasLogBudget;
-
   private final Deque<ReplicatedLogInput> inputs = new ArrayDeque<>();
   private boolean leaseHeld;
   private boolean working;
@@ -168,7 +164,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
             sender,
             trimCommitter,
             this::input,
-            () -> store.hasSpace() && !hasLogBudget ? ranges.bytesIn(store) : 0);
+            () -> store.hasSpace() ? ranges.bytesIn(store) : 0);
   }
 
   // ---- inputs
@@ -573,7 +569,6 @@ public final class ReplicationGroupMember implements AutoCloseable {
    * that in memory now. Unapplied entries stay cached, or their commit would wait for a disk read.
    */
   public void limitLog(long bytes) {
-    hasLogBudget = bytes < Long.MAX_VALUE;
     trim.limitBytes(Math.min(bytes, settings.limits().bytes()));
     logEntryCache.trimTo(bytes / 8, Math.min(persist.pendingFrom(), applied() + 1));
   }

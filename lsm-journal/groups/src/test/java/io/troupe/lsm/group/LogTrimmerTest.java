@@ -81,13 +81,4 @@ class LogTrimmerTest {
 
     assertThat(trimmed()).isPositive();
   }
-
-  @Test
-  void aBudgetHoldsWhileAMemberLags() {
-    master.member().limitLog(1 << 10);
-
-    append(300, Set.of(A));
-
-    assertThat(trimmed()).isPositive();
-  }
 }
