@@ -37,7 +37,10 @@ final class UnreferencedBlockReclaimer {
 
   private @Nullable Round round;
   private Optional<ReplicaHealingCheckpoint> last = Optional.empty();
-  private boolean hasLeftovers;
+  
+/** The last round, if it has left segments to the next. */
+private @Nullable Round unfinished;
+
   private long startedAt;
   private long endedAt;
 
@@ -60,7 +63,8 @@ final class UnreferencedBlockReclaimer {
     if (current == null) {
       Optional<ReplicaHealingCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
       if (due.isPresent()) {
-        round = new Round(due.get(), cleaner.begin(due.get().settled()));
+        // The index may have been replaced by an older one, which the former checkpoint does not cover.
+round = unfinished != null && unfinished.checkpoint().settled() <= due.get().settled() ? new Round(unfinished.checkpoint(), unfinished.work().next()) : new Round(due.get(), cleaner.begin(due.get().settled()));
         startedAt = now;
       }
       return due.isPresent();
@@ -69,7 +73,7 @@ final class UnreferencedBlockReclaimer {
       scan(current.work());
     } else if (current.work().free()) {
       last = Optional.of(current.checkpoint());
-      hasLeftovers = current.work().hasLeftovers();
+      unfinished = current.work().hasLeftovers() ? current : null;
       endedAt = now;
       round = null;
     }
@@ -82,7 +86,7 @@ final class UnreferencedBlockReclaimer {
     }
     long elapsed = endedAt - startedAt;
     Long token = checkpoint.rejoinTokens().get(self);
-    if (hasLeftovers || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
+    if (unfinished != null || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
       return now - endedAt >= MIN_PAUSE * elapsed;
     }
     return !checkpoint.equals(last.get())
