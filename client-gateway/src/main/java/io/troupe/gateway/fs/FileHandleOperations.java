@@ -292,8 +292,7 @@ record FileHandleOperations(
     CompletionStage<Result<Done>> synced =
         open == null
             ? done()
-            : flush
-                .flush(
+            : flushAndVerify(
                     open,
                     open.isClean() || open.releasedAt().isPresent()
                         ? FlushDurabilityLevel.STABLE

@@ -37,9 +37,9 @@ final class UnreferencedBlockReclaimer {
 
   private @Nullable Round round;
   private Optional<ReplicaHealingCheckpoint> last = Optional.empty();
-  
-/** The last round, if it has left segments to the next. */
-private @Nullable Round unfinished;
+
+  /** The last round, if it has left segments to the next. */
+  private @Nullable Round unfinished;
 
   private long startedAt;
   private long endedAt;
@@ -63,8 +63,12 @@ private @Nullable Round unfinished;
     if (current == null) {
       Optional<ReplicaHealingCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
       if (due.isPresent()) {
-        // The index may have been replaced by an older one, which the former checkpoint does not cover.
-round = unfinished != null && unfinished.checkpoint().settled() <= due.get().settled() ? new Round(unfinished.checkpoint(), unfinished.work().next()) : new Round(due.get(), cleaner.begin(due.get().settled()));
+        // The index may have been replaced by an older one, which the former checkpoint does not
+        // cover.
+        round =
+            unfinished != null && unfinished.checkpoint().settled() <= due.get().settled()
+                ? new Round(unfinished.checkpoint(), unfinished.work().next())
+                : new Round(due.get(), cleaner.begin(due.get().settled()));
         startedAt = now;
       }
       return due.isPresent();
@@ -86,7 +90,8 @@ round = unfinished != null && unfinished.checkpoint().settled() <= due.get().set
     }
     long elapsed = endedAt - startedAt;
     Long token = checkpoint.rejoinTokens().get(self);
-    if (unfinished != null || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
+    if (unfinished != null
+        || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
       return now - endedAt >= MIN_PAUSE * elapsed;
     }
     return !checkpoint.equals(last.get())

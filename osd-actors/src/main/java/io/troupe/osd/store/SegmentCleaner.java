@@ -112,7 +112,9 @@ public final class SegmentCleaner {
      * Begins a round for the leftovers. No segment is taken twice, or steady overwrites would keep
      * the rounds from ending.
      */
-    public Round next() throws IOException { return new Round(settled, taken); }
+    public Round next() throws IOException {
+      return new Round(settled, taken);
+    }
 
     private void forgetChanged(Set<Integer> among) {
       if (clean

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
@@ -13,6 +15,7 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.volume.SimActorRefs;
@@ -207,9 +210,7 @@ final class GrowingLayoutSimTest {
     assertThat(run.read(run.file, 0, 20)).containsOnly(1);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {0, 10})
-  void fsyncFailsIfAForgottenOpenWroteToAReleasedRange(int secondsSinceReturn) throws IOException {
+  private static Run forgottenOpenWroteToAReleasedRange() throws IOException {
     Run run = new Run();
     run.write(run.file, 0, 40, 1).orThrow();
     run.truncate(10L * OBJECT);
@@ -232,6 +233,30 @@ final class GrowingLayoutSimTest {
     assertThat(run.release().osdOf(10)).isNotEqualTo(before.osdOf(10));
 
     run.sim.cluster.mrc.rewriteRequests(c -> c);
+    return run;
+  }
+
+  @Test
+  void aFileWithMisplacedWritesReplacesNoOther() throws IOException {
+    Run run = forgottenOpenWroteToAReleasedRange();
+    long root = FileId.ROOT_INODE;
+    Name good = Name.of("good");
+    Name draft = Name.of("draft");
+    run.sim
+        .call(run.sim.second, fs -> fs.create(root, good, 0644, Caller.ROOT, true, false))
+        .orThrow();
+    run.sim.call(run.sim.second, fs -> fs.link(run.sim.inode, root, draft)).orThrow();
+
+    var renamed =
+        run.sim.call(run.file.mount, fs -> fs.rename(root, draft, root, good, RenameMode.REPLACE));
+
+    assertThat(renamed.toString()).contains("EIO");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 10})
+  void fsyncFailsIfAForgottenOpenWroteToAReleasedRange(int secondsSinceReturn) throws IOException {
+    Run run = forgottenOpenWroteToAReleasedRange();
     run.sim.pass(secondsSinceReturn);
 
     assertThat(run.sim.await(run.file.fsync()).toString()).contains("EIO");
