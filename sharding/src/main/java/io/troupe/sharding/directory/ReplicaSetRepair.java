@@ -80,7 +80,8 @@ final class ReplicaSetRepair {
                   () ->
                       (targets.contains(lost) && isLastResort.test(lost))
                           ? Optional.empty()
-                          : successor(set, lost, isLastResort));
+                          : successor(set, lost, isLastResort))
+              .or(() -> needsReplacement.test(lost) ? departing(set) : Optional.empty());
       if (successor.isPresent() && successor.get().incomingBackfills < limit) {
         List<NodeId> wanted = new ArrayList<>(set.replicas());
         wanted.remove(lost);
@@ -90,6 +91,14 @@ final class ReplicaSetRepair {
       }
     }
     return changed;
+  }
+
+  /** Returns a replica that was moving away, and may stay in place of a lost one. */
+  private Optional<OsdLoad> departing(ReplicaSet set) {
+    return loads.holders(set).stream()
+        .filter(osd -> targets.contains(osd.node()) && !set.replicas().contains(osd.node()))
+        .filter(rules.permitted(set, needsReplacement))
+        .findFirst();
   }
 
   private Optional<NodeId> memberToReplace(ReplicaSet set, Predicate<NodeId> isLastResort) {

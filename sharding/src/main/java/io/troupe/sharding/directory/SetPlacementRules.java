@@ -70,16 +70,21 @@ record SetPlacementRules(
    * @param leaves selects that replica, and any other that does not stay
    */
   Predicate<OsdLoad> successors(ReplicaSet set, Predicate<NodeId> leaves) {
+    List<NodeId> storing = set.keepers().keepers().stream().filter(set::storesBlocks).toList();
+    return permitted(set, leaves).and(osd -> !storing.contains(osd.node()));
+  }
+
+  /** As {@link #successors}, but also selects OSDs that have the set's blocks already. */
+  Predicate<OsdLoad> permitted(ReplicaSet set, Predicate<NodeId> leaves) {
     Set<String> closed =
         hosts
             .apply(set)
             .hostsAtLimit(
                 set.replicas().stream().filter(leaves.negate()).toList(), set.replicas().size());
     Optional<PlacementWeights> policy = weights.apply(set);
-    List<NodeId> storing = set.keepers().keepers().stream().filter(set::storesBlocks).toList();
+
     return osd ->
         !closed.contains(osd.host)
-            && !storing.contains(osd.node())
             && !leaves.test(osd.node())
             && (policy.isEmpty() || policy.get().allows(osd.node()));
   }

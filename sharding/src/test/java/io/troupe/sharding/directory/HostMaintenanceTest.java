@@ -307,4 +307,24 @@ final class HostMaintenanceTest {
     assertThat(core.hosts.dirSuccessor(state, node(30), members, now)).isEmpty();
     assertThat(core.hosts.dirSuccessor(state, node(10), members, now)).contains(node(30));
   }
+
+  @Test
+  void aReplicaThatWasMovingAwayStaysInPlaceOfALostOne() {
+    start(10, 20, 30, 40);
+    put(1, nodes(10, 20, 30, 40), nodes(20, 30, 40));
+
+    run(10, 30, 40);
+
+    assertThat(wanted()).hasSameElementsAs(nodes(10, 30, 40));
+  }
+
+  @Test
+  void aMoveIsCancelledIfItsOnlyTargetIsLost() {
+    start(10, 20, 30, 40);
+    put(1, nodes(10, 20, 30), nodes(20, 30, 40));
+
+    run(10, 20, 30);
+
+    assertThat(wanted()).hasSameElementsAs(nodes(10, 20, 30));
+  }
 }
