@@ -297,7 +297,8 @@ final class ReleasedDataTest {
         "protocol-18/three",
         "protocol-20/three",
         "protocol-21/three",
-        "fc4fa70c/three"
+        "fc4fa70c/three",
+        "protocol-22/three"
       })
   @LongTest
   void threeNodesServeAllData(String archive) throws Exception {
@@ -333,11 +334,25 @@ final class ReleasedDataTest {
         assertSnapshotIntact(running.getFirst(), "filled", "1ef71b5/tree.txt");
         assertSnapshotIntact(running.getFirst(), "coded", "filled", "1ef71b5/tree.txt");
       }
+      if (archive.startsWith("protocol-22")) {
+        assertSpansIntact(running.getFirst());
+      }
       takeSnapshot(running.getFirst(), "upgraded");
       assertFilesCanBeChanged(running.getFirst());
       assertSnapshotIntact(running.getLast(), "upgraded", "1ef71b5/tree.txt");
     } finally {
       running.forEach(NodeRuntime::close);
+    }
+  }
+
+  private static void assertSpansIntact(NodeRuntime node) throws Exception {
+    try (TroupeVolume volume = await(node.client().openVolume("grown"));
+        TroupeFile file = await(volume.open("/sparse"))) {
+      for (int mib = 300; mib <= 303; mib++) {
+        ByteBuffer number = ByteBuffer.allocate(Integer.BYTES);
+        assertThat(await(file.read(number, (long) mib << 20))).isEqualTo(Integer.BYTES);
+        assertThat(number.getInt(0)).isEqualTo(mib);
+      }
     }
   }
 
