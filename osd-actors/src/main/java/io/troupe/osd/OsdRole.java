@@ -281,7 +281,7 @@ public final class OsdRole implements AutoCloseable {
   public void started(
       Entities entities, ReplicationGroupHost replicationGroupHost, ObjectStreamSettings streams) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
-    store.indexSegmentsWhen(() -> ClusterFeature.SAFE_WRITE_BACK.isEnabled(dirViewCache.view()));
+    store.indexSegmentsWhen(() -> ClusterFeature.SEGMENT_INDEX.isEnabled(dirViewCache.view()));
     store.extendVersionsWhen(
         () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
     ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);

@@ -54,6 +54,9 @@ public enum ClusterFeature {
   /** Layouts with spans, and files with several parts. */
   GROWING_LAYOUTS(ProtocolVersions.RELEASE_0_4),
 
+  /** The index from segments to objects, which an older master would not maintain. */
+  SEGMENT_INDEX(ProtocolVersions.RELEASE_0_4),
+
   /** The replay of buffered changes, EIO for lost blocks, and the other records of format 6. */
   SAFE_WRITE_BACK(ProtocolVersions.RELEASE_0_4);
 

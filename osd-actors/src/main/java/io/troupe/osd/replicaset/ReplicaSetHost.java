@@ -504,7 +504,7 @@ public final class ReplicaSetHost implements GroupMembershipReconciler.GroupAdap
       serving.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));
       serving
           .store()
-          .indexSegmentsWhen(() -> ClusterFeature.SAFE_WRITE_BACK.isEnabled(dirViewCache.view()));
+          .indexSegmentsWhen(() -> ClusterFeature.SEGMENT_INDEX.isEnabled(dirViewCache.view()));
       serving.extendVersionsWhen(
           () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
       served.put(set, serving);
