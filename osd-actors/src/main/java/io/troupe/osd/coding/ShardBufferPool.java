@@ -1,6 +1,7 @@
 package io.troupe.osd.coding;
 
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.fs.ErasureCode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -14,11 +15,24 @@ import java.util.concurrent.Semaphore;
  * few are free. Thread-safe.
  */
 public final class ShardBufferPool {
-  /** Of 1 MiB each: three reconstructions with the widest code, or eighteen with 2+1. */
-  private static final int MAX_BUFFERS = 54;
+  /** One reconstruction with the widest code, which would otherwise wait for ever. */
+  private static final int MIN_BUFFERS = ErasureCode.MAX_DATA_SHARDS + 2;
 
-  private final Semaphore permits = new Semaphore(MAX_BUFFERS, true);
+  /** The LSM store takes half of the direct memory, and replication up to a quarter. */
+  private static final int MEMORY_DIVISOR = 16;
+
+  private final Semaphore permits;
   private final Deque<MemorySegment> free = new ConcurrentLinkedDeque<>();
+
+  /**
+   * Sizes the pool for a process with this much direct memory. Buffers are allocated on first use.
+   */
+  public ShardBufferPool(long directBytes) {
+    this.permits =
+        new Semaphore(
+            Math.clamp(directBytes / MEMORY_DIVISOR / Stripe.ROW, MIN_BUFFERS, Integer.MAX_VALUE),
+            true);
+  }
 
   /** Buffers that no request may use any more when they are closed. */
   final class Lease implements AutoCloseable {

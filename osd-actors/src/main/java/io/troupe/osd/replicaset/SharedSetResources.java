@@ -15,7 +15,7 @@ final class SharedSetResources {
   final MaintenanceScheduler scheduler = new MaintenanceScheduler();
   final ReplicationFlowControl flowControl =
       new ReplicationFlowControl(NativeMemoryAllocator.limit());
-  final ShardBufferPool shardBuffers = new ShardBufferPool();
+  final ShardBufferPool shardBuffers = new ShardBufferPool(NativeMemoryAllocator.limit());
 
   /** Held for one burst. Four idle bursts take a hard disk less than two seconds. */
   final WorkSlots healing = new WorkSlots(CONCURRENT_SETS, Duration.ofSeconds(4));

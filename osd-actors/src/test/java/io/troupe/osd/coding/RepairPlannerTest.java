@@ -31,7 +31,7 @@ class RepairPlannerTest {
       new StripeReader(
           new StripeIndex(SimObjectStore.emptyRecords()),
           cluster,
-          new ShardBufferPool(),
+          new ShardBufferPool(0),
           new ShardFaults(),
           EnumSet.allOf(CodingSafetyRule.class));
 

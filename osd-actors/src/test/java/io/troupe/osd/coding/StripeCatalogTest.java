@@ -23,7 +23,7 @@ class StripeCatalogTest {
         new StripeReader(
             new StripeIndex(records),
             cluster,
-            new ShardBufferPool(),
+            new ShardBufferPool(0),
             new ShardFaults(),
             EnumSet.allOf(CodingSafetyRule.class)));
   }

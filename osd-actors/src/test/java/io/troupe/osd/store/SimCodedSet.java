@@ -190,7 +190,7 @@ final class SimCodedSet {
 
   private final Random random;
   private final Set<CodingSafetyRule> rules;
-  private final ShardBufferPool pool = new ShardBufferPool();
+  private final ShardBufferPool pool = new ShardBufferPool(0);
   private final boolean sharesHosts;
   private Optional<Node> learner = Optional.empty();
 

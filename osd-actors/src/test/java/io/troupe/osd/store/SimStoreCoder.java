@@ -28,7 +28,7 @@ public final class SimStoreCoder {
   public final SimShardClient client;
 
   private final ErasureCoder.Settings settings;
-  private final ShardBufferPool pool = new ShardBufferPool();
+  private final ShardBufferPool pool = new ShardBufferPool(0);
   private final SimRedundancyChecker checker;
   private Optional<Running> process = Optional.empty();
   private long nowMillis;
