@@ -55,6 +55,10 @@ final class CacheMissLoader {
     return outer;
   }
 
+  boolean isLoading() {
+    return loads > 0;
+  }
+
   void end(boolean outer) {
     abortsOnMiss = outer;
   }

@@ -33,7 +33,8 @@ final class ChangeFeedPollHandler {
 
   void watch(VolumeCommand.Watch c) {
     changes.accept(
-        QueuedMetadataChange.<Notices>reclaiming(n -> n.watch(c.from()), found -> found(c, found)));
+        QueuedMetadataChange.<Notices>reclaiming(n -> n.watch(c.from()), found -> found(c, found))
+            .unordered());
   }
 
   private void found(VolumeCommand.Watch c, Result<Notices> found) {

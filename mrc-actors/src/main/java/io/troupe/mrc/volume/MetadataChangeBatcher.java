@@ -201,9 +201,11 @@ final class MetadataChangeBatcher {
     }
   }
 
-  /** Returns the number of the batch in flight, if any. */
+  /** Returns the number of the batch that waits for the disk, to write or to load records. */
   OptionalLong inFlightBatch() {
-    return inFlight.isEmpty() ? OptionalLong.empty() : OptionalLong.of(written);
+    return inFlight.isEmpty() && !loader.isLoading()
+        ? OptionalLong.empty()
+        : OptionalLong.of(written);
   }
 
   boolean isIdle() {
@@ -319,8 +321,12 @@ final class MetadataChangeBatcher {
     }
   }
 
+  private boolean hasNext() {
+    return !pending.isEmpty() && !pending.element().holdsQueue();
+  }
+
   private void build() {
-    while (isRecovered && inFlight.isEmpty() && !pending.isEmpty()) {
+    while (isRecovered && inFlight.isEmpty() && hasNext()) {
       if (!leadership.mayChange()) {
         failPending(Errno.EAGAIN, "partition " + partition + " has lost its lease");
         continue; // the failure callbacks may have queued more changes
@@ -350,7 +356,7 @@ final class MetadataChangeBatcher {
       while (!isAborted
           && batch.size() < settings.maxBatch()
           && overlay.bytes() < leadership.maxBatchBytes()
-          && !pending.isEmpty()) {
+          && hasNext()) {
         QueuedMetadataChange<?> operation = pending.remove();
         if (isFrozen && operation.waitsWhileFrozen()) {
           frozen.add(operation);
@@ -374,6 +380,9 @@ final class MetadataChangeBatcher {
                   () -> resume(operation));
           if (answer.isEmpty()) {
             retryDeduplicator.markQueued(operation);
+            if (operation.holdsQueue()) {
+              pending.addFirst(operation);
+            }
             requeue(batch);
           }
         } catch (StoreException e) {
@@ -439,7 +448,11 @@ final class MetadataChangeBatcher {
    * ended.
    */
   private void resume(QueuedMetadataChange<?> operation) {
-    pending.add(operation);
+    if (operation.holdsQueue()) {
+      operation.releaseQueue();
+    } else {
+      pending.add(operation);
+    }
     next();
   }
 

@@ -470,7 +470,8 @@ final class MetadataPartitionServer {
       case VolumeCommand.EndTruncate c ->
           change(
               QueuedMetadataChange.reclaiming(
-                  n -> n.endTruncate(c.inode(), c.truncateEpoch()), c.replyTo()::tell));
+                      n -> n.endTruncate(c.inode(), c.truncateEpoch()), c.replyTo()::tell)
+                  .unordered());
       case VolumeCommand.Relocate c when sizes.isMarked(c.inode()) -> settleSize(c);
       case VolumeCommand.Relocate c ->
           // Synced, because the source OSD is about to forget the file.
@@ -648,10 +649,11 @@ final class MetadataPartitionServer {
   void reaped(PartitionMetadataReader.DeletedFile file) {
     change(
         QueuedMetadataChange.<Done>reclaiming(
-            n -> {
-              n.removeGarbage(file);
-              return Result.ok(Done.DONE);
-            },
-            result -> {}));
+                n -> {
+                  n.removeGarbage(file);
+                  return Result.ok(Done.DONE);
+                },
+                result -> {})
+            .unordered());
   }
 }

@@ -120,15 +120,16 @@ final class MrcQuotaService {
   private void step() {
     changes.accept(
         QueuedMetadataChange.<Boolean>reclaiming(
-            n -> Result.ok(!n.isLive() || n.accounts().countMore(STEP)),
-            result -> {
-              if (result.equals(Result.ok(true))) {
-                isCounting = false;
-              } else {
-                context.schedule(
-                    result instanceof Result.Ok<Boolean> ? Duration.ZERO : PAUSE, this::step);
-              }
-            }));
+                n -> Result.ok(!n.isLive() || n.accounts().countMore(STEP)),
+                result -> {
+                  if (result.equals(Result.ok(true))) {
+                    isCounting = false;
+                  } else {
+                    context.schedule(
+                        result instanceof Result.Ok<Boolean> ? Duration.ZERO : PAUSE, this::step);
+                  }
+                })
+            .unordered());
   }
 
   void issueVoucher(VolumeCommand.Vouch c) {
@@ -141,6 +142,7 @@ final class MrcQuotaService {
                   }
                   c.replyTo().tell(result);
                 })
+            .unordered()
             .waitingForVouchers());
   }
 
@@ -150,6 +152,7 @@ final class MrcQuotaService {
         QueuedMetadataChange.<WriteQuotaVoucher>growing(
                 n -> n.vouchers().preallocate(c.writer().inode(), c.reachBytes()),
                 c.replyTo()::tell)
+            .unordered()
             .waitingForVouchers()
             .synced());
   }
@@ -203,7 +206,8 @@ final class MrcQuotaService {
   void returnVoucher(VolumeCommand.ReturnVoucher c) {
     changes.accept(
         QueuedMetadataChange.reclaiming(
-            n -> n.vouchers().release(c.writer(), c.reachBytes()), c.replyTo()::tell));
+                n -> n.vouchers().release(c.writer(), c.reachBytes()), c.replyTo()::tell)
+            .unordered());
   }
 
   private void sweepLater() {
@@ -221,20 +225,21 @@ final class MrcQuotaService {
             .toList();
     changes.accept(
         QueuedMetadataChange.<List<Long>>reclaiming(
-            n ->
-                Result.ok(
-                    inodeBatch.stream()
-                        .filter(inode -> n.vouchers().sweep(inode, mayBeOpen.test(inode)))
-                        .toList()),
-            result -> {
-              filesWithVouchers.addAll(
-                  result instanceof Result.Ok<List<Long>>(List<Long> left) ? left : inodeBatch);
-              if (files > STEP) {
-                context.schedule(Duration.ZERO, () -> sweep(files - STEP));
-              } else {
-                isSweeping = false;
-                sweepLater();
-              }
-            }));
+                n ->
+                    Result.ok(
+                        inodeBatch.stream()
+                            .filter(inode -> n.vouchers().sweep(inode, mayBeOpen.test(inode)))
+                            .toList()),
+                result -> {
+                  filesWithVouchers.addAll(
+                      result instanceof Result.Ok<List<Long>>(List<Long> left) ? left : inodeBatch);
+                  if (files > STEP) {
+                    context.schedule(Duration.ZERO, () -> sweep(files - STEP));
+                  } else {
+                    isSweeping = false;
+                    sweepLater();
+                  }
+                })
+            .unordered());
   }
 }

@@ -214,13 +214,14 @@ final class ParentPointerBackfill {
   private <T> void commit(Function<NamespaceWriter, T> step, Consumer<T> next) {
     changes.accept(
         QueuedMetadataChange.<T>reclaiming(
-            n -> n.isLive() ? Result.ok(step.apply(n)) : Result.failed(Errno.ENOENT),
-            result -> {
-              if (result instanceof Result.Ok<T>(T value)) {
-                context.schedule(Duration.ZERO, () -> next.accept(value));
-              } else {
-                nextRound();
-              }
-            }));
+                n -> n.isLive() ? Result.ok(step.apply(n)) : Result.failed(Errno.ENOENT),
+                result -> {
+                  if (result instanceof Result.Ok<T>(T value)) {
+                    context.schedule(Duration.ZERO, () -> next.accept(value));
+                  } else {
+                    nextRound();
+                  }
+                })
+            .unordered());
   }
 }

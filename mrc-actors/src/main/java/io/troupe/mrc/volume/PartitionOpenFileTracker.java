@@ -486,8 +486,12 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
   private void release(long inode) {
     changes.accept(
         QueuedMetadataChange.<Done>reclaiming(
-            n -> isOpenOrReserved(inode) ? Result.ok(Done.DONE) : n.unlinks().releaseOrphan(inode),
-            result -> {}));
+                n ->
+                    isOpenOrReserved(inode)
+                        ? Result.ok(Done.DONE)
+                        : n.unlinks().releaseOrphan(inode),
+                result -> {})
+            .unordered());
   }
 
   /** Whether an unlinked file may be deleted, as far as the Volume knows. */
@@ -557,25 +561,27 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     List<Long> open = new ArrayList<>();
     changes.accept(
         QueuedMetadataChange.<Done>reclaiming(
-            n -> {
-              for (long inode : orphanBatch) {
-                if (isOpenOrReserved(inode)) {
-                  open.add(inode);
-                } else if (grace.isDeferred(inode)) {
-                  n.unlinks().releaseOrphan(inode);
-                }
-              }
-              return Result.ok(Done.DONE);
-            },
-            result -> {
-              if (result instanceof Result.Ok<Done>) {
-                orphanBatch.forEach(grace::forget);
-                open.forEach(this::unlinked);
-                context.schedule(Duration.ZERO, this::releaseDeferredOrphans);
-              } else {
-                context.schedule(RETRY_DELAY, this::releaseDeferredOrphans);
-              }
-            }));
+                n -> {
+                  open.clear(); // the batch may be rebuilt
+                  for (long inode : orphanBatch) {
+                    if (isOpenOrReserved(inode)) {
+                      open.add(inode);
+                    } else if (grace.isDeferred(inode)) {
+                      n.unlinks().releaseOrphan(inode);
+                    }
+                  }
+                  return Result.ok(Done.DONE);
+                },
+                result -> {
+                  if (result instanceof Result.Ok<Done>) {
+                    orphanBatch.forEach(grace::forget);
+                    open.forEach(this::unlinked);
+                    context.schedule(Duration.ZERO, this::releaseDeferredOrphans);
+                  } else {
+                    context.schedule(RETRY_DELAY, this::releaseDeferredOrphans);
+                  }
+                })
+            .unordered());
   }
 
   Set<ActorRef<SessionEvent>> openers() {

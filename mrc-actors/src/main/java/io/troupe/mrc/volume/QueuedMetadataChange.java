@@ -66,6 +66,8 @@ final class QueuedMetadataChange<T> {
   private boolean runsWhileFrozen;
   private long pausedMillis;
   private int cacheMisses;
+  private boolean isUnordered;
+  private boolean holdsQueue;
 
   /** Each callback runs immediately, and sends its replies through the executor. */
   private final List<BiConsumer<Result<T>, Executor>> callbacks = new ArrayList<>(1);
@@ -139,6 +141,24 @@ final class QueuedMetadataChange<T> {
   QueuedMetadataChange<T> ignoringExclusiveHolders() {
     waitsForHolders = false;
     return this;
+  }
+
+  /**
+   * Lets later changes overtake this internal one after a cache miss, as they overtake a client's.
+   * It must check all its preconditions when it is applied.
+   */
+  QueuedMetadataChange<T> unordered() {
+    isUnordered = true;
+    return this;
+  }
+
+  /** Whether later changes have to wait while this one's records are loaded. */
+  boolean holdsQueue() {
+    return holdsQueue;
+  }
+
+  void releaseQueue() {
+    holdsQueue = false;
   }
 
   /** Applies the change even while a snapshot is taken, because that waits for it. */
@@ -274,8 +294,7 @@ final class QueuedMetadataChange<T> {
             : n -> diskSpace.refusal();
     namespace.accounts().refuseWith(this::refusal);
     Result<T> result;
-    // The Volume's own changes rely on their order, so others must not overtake them.
-    boolean outer = loader.begin(waitsForHolders ? cacheMisses : CacheMissLoader.MAX_MISSES);
+    boolean outer = loader.begin(cacheMisses);
     try {
       // An earlier attempt may have succeeded before the disk became full.
       result =
@@ -284,6 +303,7 @@ final class QueuedMetadataChange<T> {
                   request.get().attempt(), request.get().replyCacheCodec(), possible)
               : possible.apply(namespace);
     } catch (RecordCacheMiss miss) {
+      holdsQueue = !waitsForHolders && !isUnordered;
       loader.load(
           miss,
           cacheMisses,

@@ -37,13 +37,14 @@ final class ReplyCacheSweeper {
     long before = clock.instant().minus(RETENTION).getEpochSecond();
     changes.accept(
         QueuedMetadataChange.<Optional<byte[]>>reclaiming(
-            n -> Result.ok(n.expireOutcomes(after, before, STEP)),
-            result -> {
-              // A failed step is left to the next sweep.
-              if (result instanceof Result.Ok<Optional<byte[]>>(Optional<byte[]> seen)
-                  && seen.isPresent()) {
-                context.schedule(Duration.ZERO, () -> step(seen));
-              }
-            }));
+                n -> Result.ok(n.expireOutcomes(after, before, STEP)),
+                result -> {
+                  // A failed step is left to the next sweep.
+                  if (result instanceof Result.Ok<Optional<byte[]>>(Optional<byte[]> seen)
+                      && seen.isPresent()) {
+                    context.schedule(Duration.ZERO, () -> step(seen));
+                  }
+                })
+            .unordered());
   }
 }

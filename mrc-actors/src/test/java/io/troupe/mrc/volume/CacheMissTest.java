@@ -206,4 +206,26 @@ class CacheMissTest {
 
     assertThat(lookup).hasSize(1);
   }
+
+  @Test
+  void anUnorderedInternalChangeThatMissesDelaysNoOthers() {
+    var ended = this.<Attributes>send(r -> new VolumeCommand.EndTruncate(coldInode, 0, r));
+
+    assertThat(loads).hasSize(1);
+    assertThat(send(CacheMissTest::changeRoot)).hasSize(1);
+    await(ended).orThrow();
+  }
+
+  @Test
+  void anOrderedChangeThatMissesKeepsItsPlaceAndDelaysNoRead() {
+    List<Result<Attributes>> replies = new ArrayList<>();
+    server.change(QueuedMetadataChange.reclaiming(n -> n.endTruncate(coldInode, 0), replies::add));
+    var later = send(CacheMissTest::changeRoot);
+
+    assertThat(later).isEmpty();
+    assertThat(server.batches().inFlightBatch()).as("holders do not expire").isPresent();
+    assertThat(this.<Attributes>send(r -> new VolumeCommand.GetAttributes(ROOT, r))).hasSize(1);
+    await(later);
+    assertThat(replies).hasSize(1);
+  }
 }
