@@ -424,13 +424,17 @@ public final class MetadataRpcClient implements AdminRequest.PartitionClient {
             idempotency,
             held,
             attempt -> {
-              // The transport may build the request on another thread, so the cache gets its own
-              // copy.
-              VolumeCommand.Repeatable asked = command.apply(new ReplyToPlaceholder<>());
-              opens.set(asked instanceof VolumeCommand.OpenFile);
-              var tagged = held.map(h -> h.tag(attempt, asked)).orElse(attempt);
+              // The transport may build the request on another thread, so a holder needs a copy.
+              var tagged =
+                  held.map(h -> h.tag(attempt, command.apply(new ReplyToPlaceholder<>())))
+                      .orElse(attempt);
               return cluster.askVolume(
-                  partition, r -> new VolumeCommand.Once(tagged, command.apply(r)));
+                  partition,
+                  r -> {
+                    VolumeCommand.Repeatable asked = command.apply(r);
+                    opens.set(asked instanceof VolumeCommand.OpenFile);
+                    return new VolumeCommand.Once(tagged, asked);
+                  });
             });
     return logIfEio(partition, answer)
         .whenComplete(
