@@ -99,13 +99,16 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
    * @param since an older snapshot, to get only the inodes that may differ from it; 0 for all
    * @param fromInode the scan starts here, unless there is a position
    * @param position {@link SnapshotScanPage#next}
+   * @param hasCounted whether the client got the number of partitions from the first one; false
+   *     before release 0.4
    */
   record ScanInodes(
       int snapshot,
       int since,
       long fromInode,
       Optional<byte[]> position,
-      ActorRef<Result<SnapshotScanPage<SnapshotInodeChange>>> replyTo)
+      ActorRef<Result<SnapshotScanPage<SnapshotInodeChange>>> replyTo,
+      @AddedInLaterRelease boolean hasCounted)
       implements SnapshotRequest {}
 
   /**

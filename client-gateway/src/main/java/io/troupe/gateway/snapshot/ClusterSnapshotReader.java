@@ -166,7 +166,9 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
     return AsyncResultCombinators.map(
         rpc.<SnapshotScanPage<SnapshotInodeChange>>ask(
             partition,
-            r -> new SnapshotRequest.ScanInodes(info.number(), since, fromInode, position, r)),
+            r ->
+                new SnapshotRequest.ScanInodes(
+                    info.number(), since, fromInode, position, r, rpc.countsPartitions())),
         page -> {
           page.items().forEach(change -> cacheLayout(change, now));
           return page;

@@ -91,7 +91,7 @@ public record SnapshotRpcClient(
    */
   List<PartitionId> partitionsFrom(long inode) {
     int count =
-        ClusterFeature.ADDED_PARTITIONS.isEnabled(cluster.view())
+        countsPartitions()
             ? PrefetchingPageIterator.await(
                 mrc.<Integer>ask(
                     new PartitionId(volume, 0), r -> new VolumeCommand.CountPartitions(false, r)))
@@ -99,6 +99,10 @@ public record SnapshotRpcClient(
     return IntStream.range(PartitionId.numberOf(inode), count)
         .mapToObj(number -> new PartitionId(volume, number))
         .toList();
+  }
+
+  boolean countsPartitions() {
+    return ClusterFeature.ADDED_PARTITIONS.isEnabled(cluster.view());
   }
 
   /** Returns the partitions in the cached view. */

@@ -332,7 +332,9 @@ public final class NamespaceWriter {
     int before = stored.readyPartitions();
     if (count > before) {
       overlay.put(
-          MetadataTableId.QUOTA, stored.readyPartitionsKey(), QuotaRecordReader.encode(count));
+          MetadataTableId.QUOTA,
+          stored.readyPartitionsKey(),
+          QuotaRecordReader.encode(count, before));
       if (before != 0) {
         feed.interrupt(); // a watch of any release then starts again, with all partitions
       }

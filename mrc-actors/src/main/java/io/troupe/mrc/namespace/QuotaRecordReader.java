@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * 7 | inode (i64) | subtree (i64)          | links inside (i64), see {@link CrossSubtreeHardLinks} |
  * 8                                        | empty: all files have a parent, see {@link MissingParentPointerScanner} |
  * 9 | inode (i64)                          | see {@link LostAndFoundRecords} |
- * 10                                       | the volume's ready partitions (i64), once it has grown |
+ * 10                                       | the volume's ready partitions (i64), their previous number or 0 (i64) |
  * </pre>
  */
 public final class QuotaRecordReader {
@@ -93,6 +93,11 @@ public final class QuotaRecordReader {
   /** See {@link NamespaceWriter#recordReadyPartitions}; 0 without a record. */
   public int readyPartitions() {
     return get(readyPartitionsKey()).map(in -> (int) in.getLong()).orElse(0);
+  }
+
+  /** Whether a partition that was added to the volume is ready. Only the first one knows. */
+  public boolean hasAddedPartitions() {
+    return get(readyPartitionsKey()).filter(in -> in.asLongBuffer().get(1) != 0).isPresent();
   }
 
   public boolean areComplete() {

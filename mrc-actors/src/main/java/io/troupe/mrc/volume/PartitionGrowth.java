@@ -12,7 +12,6 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.SnapshotRecords;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,12 +27,6 @@ import org.apache.pekko.actor.typed.ActorRef;
  * raises its record. Each step is idempotent, so a failure or a new master starts again.
  */
 final class PartitionGrowth {
-  /**
-   * Clients of release 0.3 and older take a partition that their view lacks for removed. They fetch
-   * the view every second.
-   */
-  private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(4);
-
   private static final int LIMITS_AT_ONCE = 100;
 
   private final PartitionId partition;
@@ -140,7 +133,7 @@ final class PartitionGrowth {
         page -> {
           if (page.isEmpty()) {
             isCopying = false;
-            context.schedule(PROPAGATION_DELAY, () -> record(target, result -> end()));
+            record(target, result -> end());
           } else {
             askAdded(
                 target,

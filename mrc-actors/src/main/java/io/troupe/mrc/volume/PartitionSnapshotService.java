@@ -101,6 +101,12 @@ final class PartitionSnapshotService {
                   r.refuse(
                       Errno.EIO,
                       "partition " + partition + " has no readable catalog of snapshots"));
+      // Such a client scans the partitions in its view, which may be of any age.
+      case SnapshotRequest.ScanInodes r
+          when !r.hasCounted() && parts.namespace().quotas().hasAddedPartitions() ->
+          r.refuse(
+              Errno.EOPNOTSUPP,
+              "this client could omit the metadata partitions that were added to the volume; upgrade it to release 0.4");
       case SnapshotRequest.ScanInodes r ->
           read(
               r.snapshot(),
@@ -140,6 +146,7 @@ final class PartitionSnapshotService {
               .add(
                   QueuedMetadataChange.<Optional<byte[]>>reclaiming(
                           n -> n.trimVersions(r.removed(), r.position()), r.replyTo()::tell)
+                      .unordered()
                       .synced());
     }
   }

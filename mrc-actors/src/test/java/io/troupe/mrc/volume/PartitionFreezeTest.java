@@ -137,6 +137,6 @@ class PartitionFreezeTest {
   }
 
   private Result<SnapshotScanPage<SnapshotInodeChange>> scan(int snapshot, int since) {
-    return ask(r -> new SnapshotRequest.ScanInodes(snapshot, since, 0, Optional.empty(), r));
+    return ask(r -> new SnapshotRequest.ScanInodes(snapshot, since, 0, Optional.empty(), r, true));
   }
 }

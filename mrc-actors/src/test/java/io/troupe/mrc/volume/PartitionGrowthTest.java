@@ -14,7 +14,9 @@ import io.troupe.actors.notice.Notices;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.volume.SnapshotInodeChange;
 import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.actors.volume.SnapshotScanPage;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.Optional;
 import java.util.Random;
@@ -90,6 +92,16 @@ class PartitionGrowthTest {
         inode, r -> new VolumeCommand.At(snapshot, new VolumeCommand.GetAttributes(inode, r)));
   }
 
+  private Result<SnapshotScanPage<SnapshotInodeChange>> scan(
+      int partition, int snapshot, int since, boolean hasCounted) {
+    return volume.askAndWait(
+        in(partition),
+        r ->
+            new VolumeCommand.Snapshots(
+                new SnapshotRequest.ScanInodes(
+                    snapshot, since, 0, Optional.empty(), r, hasCounted)));
+  }
+
   private static Errno errno(Result<?> result) {
     return ((Result.Failed<?>) result).errno();
   }
@@ -99,11 +111,14 @@ class PartitionGrowthTest {
     grow(3);
     assertThat(errno(volume.<VolumeUsage>askAndWait(in(1), VolumeCommand.GetUsage::new)))
         .isEqualTo(Errno.EAGAIN);
+    volume.faultsEnd = 1;
+    volume.drops = asked -> asked instanceof VolumeCommand.Snapshots;
     run(1);
     for (int i = 0; i < 10; i++) {
       assertThat(mkdir(FileId.ROOT_INODE).orThrow().inode()).isLessThan(in(1));
     }
 
+    volume.faultsEnd = 0;
     run(5);
 
     assertThat(ready()).isEqualTo(3);
@@ -171,5 +186,37 @@ class PartitionGrowthTest {
       }
       run(7);
     }
+  }
+
+  @Test
+  void anOlderClientCannotScanOnceAnAddedPartitionIsReady() {
+    int taken = snapshot(1);
+    grow(2);
+    scan(0, taken, 0, false).orThrow();
+
+    run(1);
+    volume.nodes.getFirst().losePower();
+
+    assertThat(errno(scan(0, taken, 0, false))).isEqualTo(Errno.EOPNOTSUPP);
+    scan(0, taken, 0, true).orThrow();
+  }
+
+  @Test
+  void newMastersWithAnOldViewIncludeAddedPartitionsInSnapshots() {
+    int before = snapshot(1);
+    grow(2);
+    run(1);
+    long directory = volume.directoryIn(1);
+
+    volume.nodes.forEach(SimPartitionedVolume.Node::losePower);
+    volume.nodes.forEach(node -> node.process.server.tick()); // finishes the mkdir
+    volume.runFor(1_000);
+    long file = volume.file(directory, volume.name());
+
+    assertThat(ready()).isEqualTo(2);
+    assertThat(scan(1, snapshot(2), before, true).orThrow().items())
+        .extracting(SnapshotInodeChange::inode)
+        .containsExactly(directory, file);
+    assertThat(scan(1, before, 0, true).orThrow().items()).isEmpty();
   }
 }
