@@ -25,6 +25,7 @@ import io.troupe.mrc.namespace.RecoveryInodeNumberSkip;
 import io.troupe.osd.replicaset.ReplicaSetKeyRanges;
 import io.troupe.sharding.ReplicationGroupIdFactory;
 import io.troupe.sharding.directory.LocalClusterCatalogReader;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import io.troupe.sharding.group.DamagedGroupMemberTracker;
 import io.troupe.sharding.group.DirServiceStorageKeys;
 import io.troupe.sharding.group.ForcedRecoveryVerdict;

@@ -16,7 +16,10 @@ final class AddedPartitionPlanner {
 
   /** Returns empty if the volume already has that many. */
   static Result<Optional<ClusterCatalogState>> plan(
-      ClusterCatalogState state, DirServiceCommand.AddPartitions command, List<NodeId> onlineMrcs) {
+      ClusterCatalogState state,
+      DirServiceCommand.AddPartitions command,
+      List<NodeId> onlineMrcs,
+      boolean hasOlderClients) {
     Optional<RegisteredVolume> found =
         state.volume(command.volume()).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
     if (found.isEmpty()) {
@@ -33,6 +36,11 @@ final class AddedPartitionPlanner {
     }
     if (command.total() == present) {
       return Result.ok(Optional.empty());
+    }
+    if (hasOlderClients) {
+      return Result.failed(
+          Errno.EBUSY,
+          "a client of release 0.3 or older is connected, and could miss the new partitions; upgrade or stop it, and try again after 15 s");
     }
     return PartitionPlacement.partitions(
             new SiteRule(state.policies().volume(volume.id()).sites(), state.policies()::siteOf),

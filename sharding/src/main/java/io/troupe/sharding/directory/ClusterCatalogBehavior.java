@@ -226,7 +226,10 @@ final class ClusterCatalogBehavior
             (state, c) ->
                 persistAndReply(
                     AddedPartitionPlanner.plan(
-                        state, c, core.liveness.confirmedOnline(state, Role.MRC, time.instant())),
+                        state,
+                        c,
+                        core.liveness.confirmedOnline(state, Role.MRC, time.instant()),
+                        time.instant().isBefore(olderClientUntil)),
                     c.replyTo()))
         .onCommand(DirServiceCommand.ChangePartition.class, this::change)
         .onCommand(DirServiceCommand.ReportPartitions.class, this::onMasterReport)
@@ -332,7 +335,12 @@ final class ClusterCatalogBehavior
     }
     if (state.dirGroup().isPresent()) {
       core.hosts
-          .dirSuccessor(state, self(), leadership.group().status().members(), time.instant())
+          .dirSuccessor(
+              state,
+              self(),
+              leadership.group().status().members(),
+              masterReports.links(state, time.instant()),
+              time.instant())
           .ifPresent(to -> leadership.group().moveTo(to, () -> {}));
     }
     Optional<ClusterCatalogState> otherSets =

@@ -5,7 +5,6 @@ import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
@@ -16,9 +15,7 @@ import io.troupe.sharding.reachability.BrokenLinks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -74,14 +71,14 @@ final class HostMaintenancePlanner {
     ClusterCatalogState next = state.withMaintenance(windows);
     Set<NodeId> before = available(state, now);
     Set<NodeId> after = available(next, now);
-    for (Map.Entry<String, PartitionRecord> entry : groups(state, self).entrySet()) {
-      PartitionRecord group = entry.getValue();
+    for (ReplicationGroupCatalogEntry entry : groups(state, self)) {
+      PartitionRecord group = entry.record();
       long spare = group.spare(after::contains);
       if (!request.force() && spare < 0 && spare < group.spare(before::contains)) {
         return Result.failed(
             Errno.EBUSY,
             "%s would be unavailable without %s: %s; --force accepts the outage"
-                .formatted(entry.getKey(), host, cause(state, group, before)));
+                .formatted(entry.name(), host, cause(state, group, before)));
       }
     }
     return Result.ok(ifChanged(state, next));
@@ -103,20 +100,11 @@ final class HostMaintenancePlanner {
         + (absent.isEmpty() ? "at least half of its members are on that host" : absent);
   }
 
-  private static Map<String, PartitionRecord> groups(ClusterCatalogState state, NodeId self) {
-    Map<String, PartitionRecord> groups = new LinkedHashMap<>();
-    groups.put(
-        "the cluster registry (DIR)",
-        state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self))));
-    for (RegisteredVolume volume : state.volumes()) {
-      if (volume.state() != VolumeRecord.State.REMOVING) {
-        for (int i = 0; i < volume.partitions().size(); i++) {
-          groups.put("metadata partition " + volume.name() + "/" + i, volume.partitions().get(i));
-        }
-      }
-    }
-    state.sets().forEach(set -> groups.put("replica set " + set.number(), set.keepers()));
-    return groups;
+  private static List<ReplicationGroupCatalogEntry> groups(ClusterCatalogState state, NodeId self) {
+    return ReplicationGroupCatalogEntry.all(
+        state.dirGroup().or(() -> Optional.of(PartitionRecord.first(List.of(self)))),
+        state.volumes().stream().filter(v -> v.state() != VolumeRecord.State.REMOVING).toList(),
+        state.sets());
   }
 
   private Set<NodeId> available(ClusterCatalogState state, Instant now) {
@@ -156,10 +144,12 @@ final class HostMaintenancePlanner {
    * at a broken link.
    */
   Optional<NodeId> dirSuccessor(
-      ClusterCatalogState state, NodeId self, List<MemberStatus> members, Instant now) {
+      ClusterCatalogState state,
+      NodeId self,
+      List<MemberStatus> members,
+      BrokenLinks links,
+      Instant now) {
     boolean isInMaintenance = state.nodesInMaintenance().contains(self);
-    var links =
-        new BrokenLinks(state.services().stream().map(s -> liveness.status(s, now)).toList());
     if (now.isBefore(nextHandover) || (!isInMaintenance && links.peersOf(self).isEmpty())) {
       return Optional.empty();
     }

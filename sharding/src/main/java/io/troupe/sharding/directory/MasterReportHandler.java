@@ -68,6 +68,10 @@ final class MasterReportHandler {
                 now));
   }
 
+  BrokenLinks links(ClusterCatalogState state, Instant now) {
+    return survey(state, now).links();
+  }
+
   private NodeSurvey survey(ClusterCatalogState state, Instant now) {
     if (survey == null
         || Duration.between(survey.at(), now).abs().compareTo(SURVEY_TTL) > 0

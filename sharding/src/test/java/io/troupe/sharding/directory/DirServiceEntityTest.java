@@ -167,6 +167,21 @@ final class DirServiceEntityTest {
         });
   }
 
+  @Test
+  void noPartitionIsAddedWhileAnOlderClientIsConnected() {
+    createActiveVolume("v");
+    var volume = view().volume("v").orElseThrow().id();
+    TestProbe<Result<Done>> admin = kit.createTestProbe();
+
+    directory.tell(
+        new DirServiceCommand.GetNews(ViewVersion.NONE, kit.system().ignoreRef(), false));
+    directory.tell(new DirServiceCommand.AddPartitions(volume, 2, admin.ref()));
+
+    assertThat(admin.receiveMessage(LIMIT))
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EBUSY));
+  }
+
   private ClusterUpdate upgradedHeartbeat() {
     var node =
         NodeRegistrationFixtures.create(

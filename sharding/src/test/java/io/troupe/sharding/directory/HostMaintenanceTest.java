@@ -19,6 +19,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
+import io.troupe.sharding.reachability.BrokenLinks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -183,7 +184,7 @@ final class HostMaintenanceTest {
               now)
           .forEach(h -> forSet.add(h.to()));
       core.hosts
-          .dirSuccessor(state, node(10), reports().getFirst().members(), now)
+          .dirSuccessor(state, node(10), reports().getFirst().members(), links(), now)
           .ifPresent(forDir::add);
     }
 
@@ -281,7 +282,7 @@ final class HostMaintenanceTest {
   void theDirMovesToAMemberWithoutBrokenLinks() {
     start(10, 20, 30);
     List<MemberStatus> members = reports().getFirst().members();
-    assertThat(core.hosts.dirSuccessor(state, node(10), members, now)).isEmpty();
+    assertThat(core.hosts.dirSuccessor(state, node(10), members, links(), now)).isEmpty();
 
     var cutOff =
         new NodeRegistration(
@@ -304,8 +305,8 @@ final class HostMaintenanceTest {
             nodes(10));
     state = core.services.heartbeat(state, cutOff, now).orThrow().orElse(state);
 
-    assertThat(core.hosts.dirSuccessor(state, node(30), members, now)).isEmpty();
-    assertThat(core.hosts.dirSuccessor(state, node(10), members, now)).contains(node(30));
+    assertThat(core.hosts.dirSuccessor(state, node(30), members, links(), now)).isEmpty();
+    assertThat(core.hosts.dirSuccessor(state, node(10), members, links(), now)).contains(node(30));
   }
 
   @Test
@@ -326,5 +327,10 @@ final class HostMaintenanceTest {
     run(10, 20, 30);
 
     assertThat(wanted()).hasSameElementsAs(nodes(10, 20, 30));
+  }
+
+  private BrokenLinks links() {
+    return new BrokenLinks(
+        state.services().stream().map(s -> core.liveness.status(s, now)).toList());
   }
 }

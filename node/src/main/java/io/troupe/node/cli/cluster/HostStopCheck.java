@@ -11,7 +11,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.StripeHealth;
 import io.troupe.node.cli.output.Pluralizer;
-import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -11,7 +11,7 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CliProgressPoller;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
-import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Map;

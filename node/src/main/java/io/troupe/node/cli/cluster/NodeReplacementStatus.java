@@ -9,7 +9,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.node.cli.output.Pluralizer;
-import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;

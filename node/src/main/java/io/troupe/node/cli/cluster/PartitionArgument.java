@@ -4,7 +4,7 @@ import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.cli.output.CommandFailedException;
-import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

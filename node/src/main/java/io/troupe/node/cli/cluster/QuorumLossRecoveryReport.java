@@ -4,7 +4,7 @@ import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.node.runtime.QuorumLossRecovery;
-import io.troupe.node.runtime.ReplicationGroupCatalogEntry;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import io.troupe.sharding.group.ForcedRecoveryVerdict;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.troupe.node.runtime;
+package io.troupe.sharding.directory;
 
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
@@ -29,14 +29,17 @@ public record ReplicationGroupCatalogEntry(
     List<NodeId> witnesses) {
   /** The DIR comes first, if it is replicated. */
   public static List<ReplicationGroupCatalogEntry> all(ClusterView view) {
+    return all(view.keepers(), view.volumes(), view.sets());
+  }
+
+  static List<ReplicationGroupCatalogEntry> all(
+      Optional<PartitionRecord> dir, List<RegisteredVolume> volumes, List<ReplicaSet> sets) {
     List<ReplicationGroupCatalogEntry> all = new ArrayList<>();
-    view.keepers()
-        .ifPresent(
-            k ->
-                all.add(
-                    new ReplicationGroupCatalogEntry(
-                        "DIR", Role.DIR, Optional.empty(), k, List.of())));
-    for (RegisteredVolume volume : view.volumes()) {
+    dir.ifPresent(
+        k ->
+            all.add(
+                new ReplicationGroupCatalogEntry("DIR", Role.DIR, Optional.empty(), k, List.of())));
+    for (RegisteredVolume volume : volumes) {
       for (PartitionId id : volume.partitionIds()) {
         all.add(
             new ReplicationGroupCatalogEntry(
@@ -47,7 +50,7 @@ public record ReplicationGroupCatalogEntry(
                 List.of()));
       }
     }
-    view.sets().stream()
+    sets.stream()
         .sorted(Comparator.comparingInt(ReplicaSet::number))
         .forEach(
             set ->
@@ -63,13 +66,11 @@ public record ReplicationGroupCatalogEntry(
 
   /** All groups except the partitions of volumes that are being created or removed. */
   public static Stream<ReplicationGroupCatalogEntry> active(ClusterView view) {
-    return all(view).stream()
-        .filter(
-            g ->
-                g.log()
-                    .flatMap(id -> view.volume(id.volume()))
-                    .filter(v -> v.state() != VolumeRecord.State.ACTIVE)
-                    .isEmpty());
+    return all(
+        view.keepers(),
+        view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).toList(),
+        view.sets())
+        .stream();
   }
 
   /** Whether a majority of its voters is online. */
