@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
@@ -75,12 +77,12 @@ final class MrcMasterCrashTest {
   }
 
   /** Returns the index of the live MRC that logged the highest epoch as master. */
-  private int master() {
+  private int master(String logMarker) {
     long newest = -1;
     int found = -1;
     for (int i = 0; i < MRCS; i++) {
       for (String line : mrcs.get(i).output().lines().toList()) {
-        if (line.contains("group ") && line.contains("event=serving")) {
+        if (line.contains(logMarker) && line.contains("event=serving")) {
           long epoch = Long.parseLong(line.replaceAll(".*epoch=(\\d+).*", "$1"));
           if (epoch > newest && mrcs.get(i).isAlive()) {
             newest = epoch;
@@ -102,7 +104,7 @@ final class MrcMasterCrashTest {
     application.await(50);
 
     for (int round = 0; round < 2; round++) {
-      int master = master();
+      int master = master("group ");
       assertThat(master).as(outputs()).isNotNegative();
       if (round == 0) {
         mrcs.get(master).crash();
@@ -156,6 +158,12 @@ final class MrcMasterCrashTest {
     return isAdded;
   }
 
+  private static List<String> listing(TroupeClient client, String volume) throws Exception {
+    try (VolumeFileSystem fs = client.openFileSystem(volume).toCompletableFuture().get()) {
+      return VolumeTreeListing.of(fs, FileId.ROOT_INODE);
+    }
+  }
+
   @Test
   void anAddedPartitionHasQuotasBackupsAndReplicas() throws Exception {
     ShellRunner.run(mount, "mkdir project && for i in $(seq 30); do echo $i >project/$i; done");
@@ -166,7 +174,8 @@ final class MrcMasterCrashTest {
             seed, ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {
       assertThat(troupe("chvol safe --partitions 2")).contains("has 2 metadata partitions");
 
-      assertThat(client.volumes().toCompletableFuture().get().getFirst().partitions())
+      var volume = client.volumes().toCompletableFuture().get().getFirst();
+      assertThat(volume.partitions())
           .hasSize(2)
           .allSatisfy(p -> assertThat(p.wanted()).hasSize(MRCS));
       assertThatThrownBy(() -> client.admin().addPartitions("safe", 1).toCompletableFuture().get())
@@ -177,6 +186,14 @@ final class MrcMasterCrashTest {
       assertThat(ShellRunner.attempt(mount, "cd project/far && LC_ALL=C touch $(seq 25)").output())
           .contains("quota exceeded");
       troupe("backup create safe dest");
+      troupe("backup restore dest copy");
+      List<String> restored = listing(client, "copy");
+
+      mrcs.get(master("partition=" + volume.partitionIds().getLast())).kill();
+
+      assertThat(listing(client, "safe")).isEqualTo(restored);
+      assertThat(ShellRunner.run(mount, "cd project/far && cat new moved && rm new"))
+          .isEqualToIgnoringWhitespace("text 1");
     }
   }
 }
