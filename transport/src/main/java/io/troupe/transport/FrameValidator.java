@@ -16,6 +16,7 @@ import io.troupe.actors.stream.ObjectRequest.PresentCapability;
 import io.troupe.actors.stream.ObjectRequest.Punch;
 import io.troupe.actors.stream.ObjectRequest.Read;
 import io.troupe.actors.stream.ObjectRequest.Replay;
+import io.troupe.actors.stream.ObjectRequest.ReserveWrite;
 import io.troupe.actors.stream.ObjectRequest.SyncedWrite;
 import io.troupe.actors.stream.ObjectRequest.Write;
 import io.troupe.actors.stream.ObjectTarget;
@@ -71,7 +72,8 @@ final class FrameValidator {
     int length = r.lengthBytes();
     return switch (r) {
       case Read _ -> payload == 0;
-      case Write _, SyncedWrite _, Punch _, PresentCapability _ -> payload == length;
+      case Write _, ReserveWrite _, SyncedWrite _, Punch _, PresentCapability _ ->
+          payload == length;
       case Batch _, CacheCall _ -> payload <= length;
       case MarkLost _, CopyVersions _ ->
           payload == length && r.target() instanceof ObjectTarget.Migration;

@@ -16,6 +16,7 @@ import io.troupe.actors.stream.ObjectRequest.PresentCapability;
 import io.troupe.actors.stream.ObjectRequest.Punch;
 import io.troupe.actors.stream.ObjectRequest.Read;
 import io.troupe.actors.stream.ObjectRequest.Replay;
+import io.troupe.actors.stream.ObjectRequest.ReserveWrite;
 import io.troupe.actors.stream.ObjectRequest.SyncedWrite;
 import io.troupe.actors.stream.ObjectRequest.Write;
 import io.troupe.actors.stream.ObjectTarget;
@@ -182,7 +183,7 @@ final class FrameVersion3 {
         out.put(KIND, r.snapshot() == 0 ? READ : SNAPSHOT_READ);
         redirect.ifPresent(d -> out.putLong(FIRST, d.about()).putLong(SECOND, d.code()));
       }
-      case Write _ -> out.put(KIND, WRITE);
+      case Write _, ReserveWrite _ -> out.put(KIND, WRITE);
       case SyncedWrite w -> {
         out.put(KIND, WRITE).putLong(FIRST, SYNCS);
         w.mtime().ifPresent(time -> out.putLong(SECOND, time.toNanos()));

@@ -15,6 +15,7 @@ import io.troupe.actors.stream.ObjectRequest.PresentCapability;
 import io.troupe.actors.stream.ObjectRequest.Punch;
 import io.troupe.actors.stream.ObjectRequest.Read;
 import io.troupe.actors.stream.ObjectRequest.Replay;
+import io.troupe.actors.stream.ObjectRequest.ReserveWrite;
 import io.troupe.actors.stream.ObjectRequest.SyncedWrite;
 import io.troupe.actors.stream.ObjectRequest.Write;
 import io.troupe.actors.stream.ObjectTarget;
@@ -60,6 +61,7 @@ final class FrameVersion4 {
   private static final byte CAPABILITY = 15;
   private static final byte BATCH = 16;
   private static final byte CACHE_CALL = 17;
+  private static final byte RESERVE_WRITE = 18;
   private static final byte SWAP = 32;
   private static final byte SWAP_REPLY = 33;
 
@@ -132,6 +134,7 @@ final class FrameVersion4 {
               .putLong(redirect.isPresent() ? redirect.get().code() : 0)
               .putLong(redirect.isPresent() ? redirect.get().about() : 0);
       case Write _ -> begin(out, WRITE, r);
+      case ReserveWrite _ -> begin(out, RESERVE_WRITE, r);
       case SyncedWrite(_, _, var mtime) -> {
         begin(out, SYNCED_WRITE, r).put(flag(mtime.isPresent()));
         yield mtime.isPresent() ? out.putLong(mtime.get().toNanos()) : out;
@@ -165,6 +168,7 @@ final class FrameVersion4 {
     return switch (type) {
       case READ -> new Read(to, at, ReadRedirectRequestFields.of(in.getLong(), in.getLong()));
       case WRITE -> new Write(to, at);
+      case RESERVE_WRITE -> new ReserveWrite(to, at);
       case SYNCED_WRITE ->
           new SyncedWrite(
               to, at, flag(in) ? Optional.of(FileTime.ofNanos(in.getLong())) : Optional.empty());

@@ -26,6 +26,7 @@ import io.troupe.actors.stream.ObjectRequest.PresentCapability;
 import io.troupe.actors.stream.ObjectRequest.Punch;
 import io.troupe.actors.stream.ObjectRequest.Read;
 import io.troupe.actors.stream.ObjectRequest.Replay;
+import io.troupe.actors.stream.ObjectRequest.ReserveWrite;
 import io.troupe.actors.stream.ObjectRequest.SyncedWrite;
 import io.troupe.actors.stream.ObjectRequest.Write;
 import io.troupe.actors.stream.ObjectTarget;
@@ -128,6 +129,7 @@ final class ObjectStreamFrameHeaderTest {
             at,
             Optional.of(redirect).filter(_ -> r.nextBoolean())),
         new Write(oneOf(r, live, copy, storage), at),
+        version > 3 ? new ReserveWrite(live, at) : new Write(live, at),
         new SyncedWrite(
             live, at, Optional.of(FileTime.ofNanos(anyLong(r) | 1)).filter(_ -> r.nextBoolean())),
         new AppendingWrite(
@@ -260,7 +262,7 @@ final class ObjectStreamFrameHeaderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3,0,0", "3,0,1", "4,0,5", "3,1,14", "3,1,-1", "4,25,0", "4,25,18", "4,26,9"})
+  @CsvSource({"3,0,0", "3,0,1", "4,0,5", "3,1,14", "3,1,-1", "4,25,0", "4,25,19", "4,26,9"})
   void refusesOtherVersionsAndTypes(int version, int field, byte value) {
     UnsafeBuffer header = encode(TestFrames.request(version, new Write(LIVE, AT)));
     header.putByte(field, value);

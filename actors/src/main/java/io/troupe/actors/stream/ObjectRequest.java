@@ -20,6 +20,12 @@ public sealed interface ObjectRequest {
   record Write(ObjectTarget target, ObjectExtent extent) implements ObjectRequest {}
 
   /**
+   * Repeats a write that a full OSD has refused, and whose program can no longer get that error. It
+   * may use a part of the OSD's reserve. An OSD before release 0.4 receives a plain write.
+   */
+  record ReserveWrite(ObjectTarget target, ObjectExtent extent) implements ObjectRequest {}
+
+  /**
    * Writes, and asks for a sync before the reply; see {@link ObjectIoResult#isSynced}.
    *
    * @param mtime the file's modification time, which the OSD commits with the end of the write
@@ -108,7 +114,7 @@ public sealed interface ObjectRequest {
   default Kind kind() {
     return switch (this) {
       case Read _ -> Kind.READ;
-      case Write _, SyncedWrite _, AppendingWrite _, CopyVersions _ -> Kind.WRITE;
+      case Write _, ReserveWrite _, SyncedWrite _, AppendingWrite _, CopyVersions _ -> Kind.WRITE;
       case Punch _, MarkLost _ -> Kind.PUNCH;
       case Replay r -> r.punches ? Kind.PUNCH : Kind.WRITE;
       case PresentCapability _ -> Kind.SHOW;
@@ -213,6 +219,7 @@ public sealed interface ObjectRequest {
   private ObjectRequest to(ObjectTarget other) {
     return switch (this) {
       case Read r -> new Read(other, r.extent, r.redirect);
+      case ReserveWrite r -> new ReserveWrite(other, r.extent);
       case SyncedWrite r -> new SyncedWrite(other, r.extent, r.mtime);
       case AppendingWrite r -> new AppendingWrite(other, r.extent, r.append);
       case Replay r -> new Replay(other, r.extent, r.rewrite, r.punches);

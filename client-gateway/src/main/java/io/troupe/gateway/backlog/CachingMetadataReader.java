@@ -3,7 +3,6 @@ package io.troupe.gateway.backlog;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
-import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Errno;
@@ -28,7 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * that they depend on.
  */
 public record CachingMetadataReader(
-    VolumeId volume, MetadataRpcClient mrc, DelegationClient holder, MetadataWriteBack writeBack) {
+    VolumeId volume, MetadataRpcClient mrc, DelegationClient holder) {
   /** The kernel asks for about 25 entries at a time; the rest is kept for its next requests. */
   private static final int READ_AHEAD_ENTRIES = 128;
 
@@ -39,20 +38,14 @@ public record CachingMetadataReader(
   /** Sends a read request about one inode to the MRC. */
   public <T> CompletionStage<Result<T>> readInode(
       long inode, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
-    return recover(
-        mrc.about(inode).read(partition(inode), command),
-        Errno.ENOSPC,
-        full -> writeBack.whenFull().readInode(inode, command, full));
+    return mrc.about(inode).read(partition(inode), command);
   }
 
   public CompletionStage<Result<Attributes>> attributes(long inode) {
     Optional<Attributes> held = holder.attributes(inode);
     return held.isPresent()
         ? ok(held.get())
-        : recover(
-            readInode(inode, r -> new VolumeCommand.GetAttributes(inode, r)),
-            Errno.ENOSPC,
-            full -> writeBack.whenFull().newInode(inode, full));
+        : readInode(inode, r -> new VolumeCommand.GetAttributes(inode, r));
   }
 
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
@@ -65,13 +58,6 @@ public record CachingMetadataReader(
     if (held.isPresent()) {
       return ok(held.get());
     }
-    return recover(
-        lookupAtMrc(parent, name),
-        Errno.ENOSPC,
-        full -> writeBack.whenFull().lookup(parent, name, full));
-  }
-
-  private CompletionStage<Result<Attributes>> lookupAtMrc(long parent, Name name) {
     return mrc.about(DelegationCacheKeys.ofName(parent, name))
         .read(
             partition(parent),
@@ -94,12 +80,7 @@ public record CachingMetadataReader(
     int pageSize = Math.max(1, maxEntries);
     int fetchSize =
         holder.keepsListing(directory) ? Math.max(pageSize, READ_AHEAD_ENTRIES) : pageSize;
-    return map(
-        recover(
-            listAtMrc(directory, afterCookie, fetchSize),
-            Errno.ENOSPC,
-            full -> writeBack.whenFull().list(directory, afterCookie, fetchSize, full)),
-        p -> first(p, pageSize));
+    return map(listAtMrc(directory, afterCookie, fetchSize), p -> first(p, pageSize));
   }
 
   private static DirectoryPage first(DirectoryPage page, int entries) {

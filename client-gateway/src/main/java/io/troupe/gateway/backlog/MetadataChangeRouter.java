@@ -2,12 +2,10 @@ package io.troupe.gateway.backlog;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
-import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -246,32 +244,24 @@ public record MetadataChangeRouter(
    * @param beforeMrc runs first if the request goes to the MRC
    */
   public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
-    return remove(parent, name, false, (f, places) -> f.unlink(parent, name), beforeMrc);
+    return removeName(
+        parent,
+        name,
+        mrc.mailbox().memo(),
+        (f, places) -> f.unlink(parent, name),
+        beforeMrc,
+        r -> new VolumeCommand.Unlink(parent, name, r));
   }
 
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
     boolean mayDefer = backlogs.filter(MetadataWriteBack::defersRemoveDirectory).isPresent();
-    return remove(
+    return removeName(
         parent,
         name,
-        true,
+        mrc.mailbox().memo(),
         (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
-        () -> {});
-  }
-
-  private CompletionStage<Result<Done>> remove(
-      long parent,
-      Name name,
-      boolean isDirectory,
-      MetadataWriteBack.LocalOperation operation,
-      Runnable beforeMrc) {
-    var removal = new FullDiskFallback.Removal(parent, name, isDirectory, mrc.mailbox().memo());
-    var removed =
-        removeName(parent, name, removal.idempotency(), operation, beforeMrc, removal::command);
-    return backlogs.isEmpty()
-        ? removed
-        : recover(
-            removed, Errno.ENOSPC, full -> backlogs.get().whenFull().remove(removal, mrc, full));
+        () -> {},
+        r -> new VolumeCommand.RemoveDirectory(parent, name, r));
   }
 
   /**

@@ -445,10 +445,6 @@ public final class MetadataWriteBack {
     return flusher(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
   }
 
-  FullDiskFallback whenFull() {
-    return new FullDiskFallback(context, inode -> flusher(PartitionId.numberOf(inode)));
-  }
-
   public RejectedMetadataChangeTracker refused() {
     return refused;
   }

@@ -46,7 +46,6 @@ final class MetadataWriteBackFlusher {
   private final BacklogShelf.Entry entry;
   private final MetadataWriteBackQueue backlog;
   private final List<Waiter> waiters = new ArrayList<>();
-  private final QueuedPredictions predictions = new QueuedPredictions();
   private boolean isScheduled;
   private boolean isClosed;
   private long pausedUntilNanos;
@@ -103,37 +102,21 @@ final class MetadataWriteBackFlusher {
    * #sendOrSchedule}.
    */
   boolean add(PredictedMetadataChange change, boolean opens, IdempotencyRecord idempotency) {
-    boolean freesData =
-        change.deletesFile()
-            && context.opens().get().hasBufferedWrites(change.attributes().inode());
-    return append(change, opens, idempotency, freesData);
-  }
-
-  /** Like {@link #add}, even if the queue is full or overdue. */
-  boolean addRemoval(PredictedMetadataChange change, IdempotencyRecord idempotency) {
-    return append(change, false, idempotency, true);
-  }
-
-  private boolean append(
-      PredictedMetadataChange change,
-      boolean opens,
-      IdempotencyRecord idempotency,
-      boolean ignoresLimits) {
     long nanos = context.timer().nanos();
     LongConsumer note =
         number ->
             idempotency.note(
                 IdempotencyRecord.Note.deferred(
                     entry.file().holder(), change.attributes().inode(), number));
+    boolean freesData =
+        change.deletesFile()
+            && context.opens().get().hasBufferedWrites(change.attributes().inode());
     boolean isAdded =
         !isClosed
-            && (ignoresLimits
+            && (freesData
                 ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
                 : backlog.add(change.change(), change.subjects(), opens, nanos, note));
-    if (isAdded) {
-      isDirty = true;
-      predictions.add(change);
-    }
+    isDirty |= isAdded;
     return isAdded;
   }
 
@@ -177,15 +160,6 @@ final class MetadataWriteBackFlusher {
               isScheduled = false;
               send();
             });
-  }
-
-  QueuedPredictions predictions() {
-    return predictions;
-  }
-
-  /** Makes the callers that wait now wait for all changes queued so far. */
-  void extendWaits() {
-    waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
   }
 
   boolean closeLocally(long inode) {
@@ -297,7 +271,6 @@ final class MetadataWriteBackFlusher {
       return;
     }
     MetadataWriteBackQueue.BatchOutcome outcome = backlog.onReply(upTo);
-    predictions.keepNewest(backlog.size());
     context.holder().handedOver(outcome.subjects());
     outcome.closed().forEach(context.opens().get()::close);
     completeWaiters(result);
@@ -326,7 +299,7 @@ final class MetadataWriteBackFlusher {
     refused.add(changes, isCertain, ack.isSetAside());
     context.holder().misled(partition.number());
     // The answer to a recall ends an eviction, so it has to follow all dependent changes.
-    extendWaits();
+    waiters.replaceAll(w -> new Waiter(backlog.last(), w.done()));
     for (String reason : ack.conflicts()) {
       LOG.error(
           "partition={} event=conflict detail={}", partition, FileNameTextEncoding.quote(reason));

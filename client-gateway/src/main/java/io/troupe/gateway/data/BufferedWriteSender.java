@@ -38,7 +38,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If an OSD refuses a write, or does not take it within the disk timeout, the writes of an open
  * file are discarded, and its writer gets the error. The writer of a closed file cannot get an
- * error any more, so its writes are retried until they are stored or the file is deleted.
+ * error any more, so its writes are retried until they are stored or the file is deleted. A full
+ * OSD takes them into its reserve, because the removals that would free space are queued behind
+ * them.
  *
  * <p>Events change the state and then call {@link #pump}. It finishes each state change before it
  * sends requests and completes futures, because their continuations may call this class again.
@@ -436,7 +438,9 @@ final class BufferedWriteSender {
     ObjectRequest request =
         extent.carriesSync
             ? new ObjectRequest.SyncedWrite(plain.target(), plain.extent(), content.mtimeForOsd())
-            : plain;
+            : extent.usesReserve
+                ? new ObjectRequest.ReserveWrite(plain.target(), plain.extent())
+                : plain;
     extent.carriesSync = false; // a slow disk is waited for by a separate sync
     MemorySegment data = extent.copy.entry().data();
     long decidedNanos = writeBack.nanos();
@@ -482,6 +486,9 @@ final class BufferedWriteSender {
   private boolean acknowledged(
       Extent extent, OsdId osd, ObjectRequest request, ObjectIoResult transfer) {
     extents.acknowledged(extent);
+    if (extent.usesReserve) {
+      extent.window.failed(); // the OSD is still full, so further writes must get their own errors
+    }
     backoff.succeeded();
     isRefusalLogged = false;
     if (transfer.isSynced()) {
@@ -536,10 +543,12 @@ final class BufferedWriteSender {
       }
       default -> {
         extent.window.failed();
-        if (hasKeptWrites()) {
-          keepAfterRefusal(failure);
-        } else {
+        if (!hasKeptWrites()) {
           discard(Optional.of(failure));
+        } else if (failure.errno() == Errno.ENOSPC && !extent.usesReserve) {
+          extent.usesReserve = true;
+        } else {
+          keepAfterRefusal(failure);
         }
       }
     }

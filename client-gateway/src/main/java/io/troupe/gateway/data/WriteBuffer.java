@@ -39,6 +39,9 @@ final class WriteBuffer {
     /** The next attempt asks the OSD for a sync. */
     boolean carriesSync;
 
+    /** A full OSD has refused the write after its file was closed. */
+    boolean usesReserve;
+
     /** The extent was in flight when the buffer was discarded, and is not resent. */
     boolean isDiscarded;
 

@@ -1,5 +1,7 @@
 package io.troupe.gateway.data;
 
+import static io.troupe.actors.ask.AsyncResultCombinators.recover;
+
 import io.troupe.actors.delegation.DelegationLease;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -8,6 +10,7 @@ import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.JournalFile;
 import io.troupe.gateway.journal.WriteJournal;
 import io.troupe.gateway.journal.WriteJournalEntry;
@@ -154,7 +157,8 @@ public final class WriteJournalRecovery {
               ok ->
                   send(
                       entry,
-                      !ok ? Duration.ZERO : isUnpublished ? sendTimeout() : timeout(entry, lease)));
+                      !ok ? Duration.ZERO : isUnpublished ? sendTimeout() : timeout(entry, lease),
+                      isUnpublished));
     }
     return sent;
   }
@@ -172,14 +176,21 @@ public final class WriteJournalRecovery {
   }
 
   /** Returns whether the entry is acknowledged now, so that the next one may follow. */
-  private CompletionStage<Boolean> send(WriteJournalEntry entry, Duration timeout) {
+  private CompletionStage<Boolean> send(
+      WriteJournalEntry entry, Duration timeout, boolean mayUseReserve) {
     if (!timeout.isPositive()) {
       return CompletableFuture.completedFuture(false);
     }
-    return writeBack
-        .content()
-        .io()
-        .transferOnce(entry.osd(), entry.request(volume), entry.data(), timeout)
+    StripedIo io = writeBack.content().io();
+    ObjectRequest plain = entry.request(volume);
+    ObjectRequest inReserve = new ObjectRequest.ReserveWrite(plain.target(), plain.extent());
+    return recover(
+            io.transferOnce(entry.osd(), plain, entry.data(), timeout),
+            Errno.ENOSPC,
+            full ->
+                mayUseReserve
+                    ? io.transferOnce(entry.osd(), inReserve, entry.data(), timeout)
+                    : CompletableFuture.completedFuture(full))
         .handle(
             (result, failure) ->
                 result instanceof Result.Ok<ObjectIoResult>(ObjectIoResult t)

@@ -331,7 +331,7 @@ final class DelegatedMetadataCache {
   /** Applies a buffered change to the cache; {@link #onFlushed} follows. */
   void applyLocally(PredictedMetadataChange change) {
     long stamp = stamps.next();
-    markDeferred(change);
+    change.subjects().forEach(cacheKey -> deferred.merge(cacheKey, 1, Integer::sum));
     change.entries.forEach(e -> table.insertOwnChange(e.directory(), e.name(), e.inode()));
     for (Attributes a : change.inodes) {
       putAttributes(a, stamp);
@@ -358,10 +358,6 @@ final class DelegatedMetadataCache {
     inode.isComplete = a.isDirectory();
     inode.listing = a.isDirectory() ? CachedDirectoryListing.ofNewDirectory(stamp, parent) : null;
     return inode;
-  }
-
-  void markDeferred(PredictedMetadataChange change) {
-    change.subjects().forEach(cacheKey -> deferred.merge(cacheKey, 1, Integer::sum));
   }
 
   boolean isDeferred(long cacheKey) {

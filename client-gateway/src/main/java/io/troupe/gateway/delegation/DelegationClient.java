@@ -348,15 +348,6 @@ public final class DelegationClient implements Delegations {
         });
   }
 
-  /**
-   * Records a change that was buffered without delegations, so that its result cannot be cached.
-   */
-  public void deferredUnclaimed(int partition, PredictedMetadataChange change) {
-    cache.markDeferred(change);
-    changes++;
-    misled(partition);
-  }
-
   /** Records that the MRC has applied buffered changes of these cache keys. */
   public void handedOver(List<Long> cacheKeys) {
     cache.onFlushed(cacheKeys);

@@ -173,10 +173,13 @@ public final class MetadataChangePredictor {
       return Optional.empty();
     }
     return Optional.of(
-        PredictedMetadataChange.ofUnlink(
+        new PredictedMetadataChange(
             new BufferedMetadataChange.Unlink(now, parent, name, found.get().inode(), uid),
-            found.get(),
-            directory.get()));
+            List.of(
+                AttributeUpdateRules.afterLinkChange(found.get(), -1, now),
+                AttributeUpdateRules.afterEntryChange(directory.get(), 0, now)),
+            List.of(new DelegatedMetadataTable.Entry(parent, name, 0)),
+            Optional.empty()));
   }
 
   public Optional<PredictedMetadataChange> removeDirectory(long parent, Name name) {
@@ -190,10 +193,13 @@ public final class MetadataChangePredictor {
       return Optional.empty();
     }
     return Optional.of(
-        PredictedMetadataChange.ofRemoveDirectory(
+        new PredictedMetadataChange(
             new BufferedMetadataChange.RemoveDirectory(now, parent, name, inode, uid),
-            found.get(),
-            directory.get()));
+            List.of(
+                found.get().withLinks(0),
+                AttributeUpdateRules.afterEntryChange(directory.get(), -1, now)),
+            List.of(new DelegatedMetadataTable.Entry(parent, name, 0)),
+            Optional.empty()));
   }
 
   /**

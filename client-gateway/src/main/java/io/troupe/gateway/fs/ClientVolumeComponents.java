@@ -157,7 +157,7 @@ final class ClientVolumeComponents {
                 volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
     this.refusals = new RejectedMetadataChangeReporter(metadataWriteBack.refused(), files);
     metadataWriteBack.refused().onRefusal(refusals::refused);
-    this.reads = new CachingMetadataReader(volume, mrc, holder, metadataWriteBack);
+    this.reads = new CachingMetadataReader(volume, mrc, holder);
     this.changes = new MetadataChangeRouter(volume, mrc, Optional.of(metadataWriteBack));
     this.partitionBroadcaster = new PartitionBroadcaster(volume, cluster);
     this.volumeUsageCollector =

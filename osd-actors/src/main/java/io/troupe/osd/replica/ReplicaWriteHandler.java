@@ -139,7 +139,7 @@ final class ReplicaWriteHandler {
       int end = offset + (int) bytes.byteSize();
       boolean padsFirstBlock = objects.content().splitsHole(r.object(), offset);
       boolean padsLastBlock = objects.content().splitsHole(r.object(), end);
-      objects.write(r.object(), offset, bytes);
+      objects.write(r.object(), offset, bytes, r instanceof ObjectRequest.ReserveWrite);
       if (padsFirstBlock) {
         writeSequenceTracker.blockAllocated(r.object(), offset);
       }

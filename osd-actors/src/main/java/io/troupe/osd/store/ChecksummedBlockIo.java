@@ -251,8 +251,10 @@ record ChecksummedBlockIo(ObjectStore store, FileId file) {
    * @return the extent, which covers only a prefix if the data does not fit contiguously
    * @throws ObjectStoreException ENOSPC or EIO; nothing is allocated then
    */
-  SegmentBlockAllocator.Extent append(MemorySegment data) throws ObjectStoreException {
+  SegmentBlockAllocator.Extent append(MemorySegment data, boolean mayUseReserve)
+      throws ObjectStoreException {
     store.recordActivity();
+    store.space().claim(data.byteSize(), mayUseReserve);
     SegmentBlockAllocator.Extent e = store.segments().allocate((int) (data.byteSize() / BLOCK));
     try {
       e.segment().write(e.firstBlock(), data.asSlice(0, (long) e.blocks() * BLOCK));

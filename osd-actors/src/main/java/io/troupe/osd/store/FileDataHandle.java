@@ -340,10 +340,19 @@ public final class FileDataHandle {
    *     unchanged; or EIO, which leaves old or new bytes
    */
   public void write(long object, int offset, MemorySegment data) throws ObjectStoreException {
+    write(object, offset, data, false);
+  }
+
+  /**
+   * Writes a range, which may {@linkplain OsdDiskReserveGuard#claim(long, boolean) use the
+   * reserve}.
+   */
+  public void write(long object, int offset, MemorySegment data, boolean mayUseReserve)
+      throws ObjectStoreException {
     if (data.byteSize() > 0) {
       pin();
       try {
-        writer.write(object, offset, data);
+        writer.write(object, offset, data, mayUseReserve);
       } catch (ObjectStoreException e) {
         throw e.errno() == Errno.ENOSPC && store.space().expectsSpace(System.nanoTime())
             ? new ObjectStoreException(

@@ -66,7 +66,8 @@ final class ObjectBlockWriter {
    *
    * @throws ObjectStoreException ENOSPC, which leaves the range unchanged, or EIO
    */
-  void write(long object, int offset, MemorySegment data) throws ObjectStoreException {
+  void write(long object, int offset, MemorySegment data, boolean mayUseReserve)
+      throws ObjectStoreException {
     BlockMap map = maps.get(object);
     map.requireNoPossibleLoss();
     int length = (int) data.byteSize();
@@ -75,12 +76,12 @@ final class ObjectBlockWriter {
     try (Arena arena = Arena.ofConfined()) {
       if (inlineDataPolicy.accepts(object, map, first, last)) {
         inlineDataPolicy.beforeWrite(map);
-        writeInline(object, map, pieces(arena, object, map, offset, data));
+        writeInline(object, map, pieces(arena, object, map, offset, data), mayUseReserve);
         inlineDataPolicy.stageIfNeeded(object, map);
         return;
       }
-      moveToSegments(object, map);
-      store(object, map, pieces(arena, object, map, offset, data));
+      moveToSegments(object, map, mayUseReserve);
+      store(object, map, pieces(arena, object, map, offset, data), mayUseReserve);
     }
     destage(); // the next sync forces a segment anyway
     store.segments().written();
@@ -95,7 +96,7 @@ final class ObjectBlockWriter {
       try {
         BlockMap map = maps.get(object);
         if (map.isStaged()) {
-          moveToSegments(object, map);
+          moveToSegments(object, map, false);
         }
       } catch (ObjectStoreException e) {
         LOG.debug(
@@ -117,7 +118,7 @@ final class ObjectBlockWriter {
     for (int at = offset; at < end; ) {
       int next = Math.min(end, (at / BLOCK + 1) * BLOCK);
       if (next - at < BLOCK && !map.isHole(at / BLOCK) && hasDataOutside(object, map, at, next)) {
-        write(object, at, MemorySegment.ofArray(new byte[next - at]));
+        write(object, at, MemorySegment.ofArray(new byte[next - at]), false);
       } else {
         makeHole(map, at / BLOCK);
       }
@@ -180,7 +181,8 @@ final class ObjectBlockWriter {
     return pieces;
   }
 
-  private void writeInline(long object, BlockMap map, List<AlignedChunk> pieces)
+  private void writeInline(
+      long object, BlockMap map, List<AlignedChunk> pieces, boolean mayUseReserve)
       throws ObjectStoreException {
     int more = 0;
     for (AlignedChunk p : pieces) {
@@ -189,7 +191,7 @@ final class ObjectBlockWriter {
       }
     }
     if (more > 0) {
-      store.space().claim((long) more * BLOCK);
+      store.space().claim((long) more * BLOCK, mayUseReserve);
       inlineDataPolicy.added(more);
     }
     maps.changed(object, map);
@@ -212,7 +214,8 @@ final class ObjectBlockWriter {
    * Moves an object's inline blocks to a segment, which keeps inline data small. They are written
    * together, since each segment write may go to several disks.
    */
-  private void moveToSegments(long object, BlockMap map) throws ObjectStoreException {
+  private void moveToSegments(long object, BlockMap map, boolean mayUseReserve)
+      throws ObjectStoreException {
     List<Integer> inline = List.copyOf(map.inlineBlocks().keySet());
     if (inline.isEmpty()) {
       return;
@@ -225,7 +228,7 @@ final class ObjectBlockWriter {
       }
       for (int moved = 0; moved < inline.size(); ) {
         SegmentBlockAllocator.Extent e =
-            checksummedBlockIo.append(all.asSlice((long) moved * BLOCK));
+            checksummedBlockIo.append(all.asSlice((long) moved * BLOCK), mayUseReserve);
         inlineDataPolicy.appended();
         maps.changed(object, map);
         for (int k = 0; k < e.blocks(); k++, moved++) {
@@ -243,7 +246,7 @@ final class ObjectBlockWriter {
   }
 
   /** Writes new blocks before it overwrites any, so that ENOSPC leaves the object unchanged. */
-  private void store(long object, BlockMap map, List<AlignedChunk> pieces)
+  private void store(long object, BlockMap map, List<AlignedChunk> pieces, boolean mayUseReserve)
       throws ObjectStoreException {
     List<AllocatedChunk> placed = new ArrayList<>(pieces.size());
     try {
@@ -255,7 +258,7 @@ final class ObjectBlockWriter {
             continue;
           }
           MemorySegment part = p.bytes().asSlice((long) i * BLOCK, (long) n * BLOCK);
-          SegmentBlockAllocator.Extent e = checksummedBlockIo.append(part);
+          SegmentBlockAllocator.Extent e = checksummedBlockIo.append(part, mayUseReserve);
           placed.add(new AllocatedChunk(p.first() + i, e, part));
           i += e.blocks();
         }

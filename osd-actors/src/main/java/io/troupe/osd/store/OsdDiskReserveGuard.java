@@ -44,6 +44,16 @@ public final class OsdDiskReserveGuard {
 
   private final SegmentDisk disk;
   private final long reserveBytes;
+
+  /** The part of this guard's reserve that recovery may use. */
+  private final long lendableBytes;
+
+  /** Bounds the use of the reserve on the other replicas, which report none of it. */
+  private final long maxLentBytes;
+
+  /** The bytes claimed from the reserve since a claim last fitted without it. */
+  private long lentBytes;
+
   private long free;
   private long claimed;
   private long refreshedAt;
@@ -62,11 +72,10 @@ public final class OsdDiskReserveGuard {
       throws IOException {
     this.disk = disk;
     long capacity = disk.totalBytes();
-    this.reserveBytes =
-        maxReserveBytes == 0
-            ? 0
-            : Math.min(maxReserveBytes, capacity / 6)
-                + purpose.keptBytes(recoveryReserveBytes(capacity));
+    long recovery = maxReserveBytes == 0 ? 0 : RecoveryReserve.bytes(capacity);
+    this.reserveBytes = Math.min(maxReserveBytes, capacity / 6) + purpose.keptBytes(recovery);
+    this.lendableBytes = purpose.keptBytes(recovery) - Purpose.RECOVERY.keptBytes(recovery);
+    this.maxLentBytes = recovery / 4;
   }
 
   /** Returns the size of the recovery reserve of a disk. */
@@ -79,27 +88,47 @@ public final class OsdDiskReserveGuard {
    *
    * @throws ObjectStoreException ENOSPC if it does not fit, or EIO if the free space is unknown
    */
-  public synchronized void claim(long bytes) throws ObjectStoreException {
+  public void claim(long bytes) throws ObjectStoreException {
+    claim(bytes, false);
+  }
+
+  /**
+   * Like {@link #claim(long)}.
+   *
+   * @param mayUseReserve whether the data may take up to a quarter of the recovery reserve, even if
+   *     replication has used its share
+   */
+  public synchronized void claim(long bytes, boolean mayUseReserve) throws ObjectStoreException {
+    try {
+      if (fits(bytes)) {
+        claimed += bytes;
+        lentBytes = 0;
+        waitingSince = OptionalLong.empty();
+      } else if (mayUseReserve
+          && lentBytes + bytes <= maxLentBytes
+          && bytes <= disk.freeBytes() - reserveBytes + lendableBytes) {
+        lentBytes += bytes;
+      } else {
+        throw new ObjectStoreException(Errno.ENOSPC, "the OSD's disk is full");
+      }
+    } catch (IOException e) {
+      throw new ObjectStoreException(
+          Errno.EIO, "cannot determine the free space: " + e.getMessage(), e);
+    }
+  }
+
+  private boolean fits(long bytes) throws IOException {
     long now = System.nanoTime();
     if (!known
         || now - refreshedAt > REFRESH_NANOS
         || claimed > REFRESH_BYTES
         || free - claimed < bytes) {
-      try {
-        free = freeBytes();
-      } catch (IOException e) {
-        throw new ObjectStoreException(
-            Errno.EIO, "cannot determine the free space: " + e.getMessage(), e);
-      }
+      free = freeBytes();
       claimed = 0;
       refreshedAt = now;
       known = true;
     }
-    if (free - claimed < bytes) {
-      throw new ObjectStoreException(Errno.ENOSPC, "the OSD's disk is full");
-    }
-    claimed += bytes;
-    waitingSince = OptionalLong.empty();
+    return free - claimed >= bytes;
   }
 
   /** Whether a refused writer should try again, because background work is freeing space. */

@@ -181,9 +181,11 @@ final class SegmentBlockAllocator implements AutoCloseable {
     return space.freeBytes();
   }
 
-  /** Allocates as many of the wanted blocks as fit contiguously, at least one. */
+  /**
+   * Allocates as many of the wanted blocks as fit contiguously, at least one. The caller has
+   * claimed their space.
+   */
   synchronized Extent allocate(int wanted) throws ObjectStoreException {
-    space.claim((long) wanted * BlockMap.BLOCK_BYTES);
     if (nextBlock == blocksPerSegment || current.hasFailed()) {
       seal();
     }

@@ -248,7 +248,7 @@ final class VersionCommit implements AutoCloseable {
       }
       for (int moved = 0; moved < blocks.size(); ) {
         SegmentBlockAllocator.Extent extent =
-            new ChecksummedBlockIo(store, file).append(all.asSlice((long) moved * BLOCK));
+            new ChecksummedBlockIo(store, file).append(all.asSlice((long) moved * BLOCK), false);
         appended.add(extent.location(0), extent.blocks());
         segments.add(extent.segment().id());
         for (int k = 0; k < extent.blocks(); k++, moved++) {

@@ -25,4 +25,30 @@ final class OsdDiskReserveGuardTest {
     assertThatThrownBy(() -> new OsdDiskReserveGuard(disk, MIB, Purpose.CLIENT).claim(1))
         .isInstanceOf(ObjectStoreException.class);
   }
+
+  @Test
+  void lendsAQuarterOfTheRecoveryReserveEachTimeTheDiskFills() throws Exception {
+    SimSegmentDisk disk = new SimSegmentDisk(1);
+    OsdDiskReserveGuard guard = new OsdDiskReserveGuard(disk, MIB, Purpose.CLIENT);
+
+    for (int i = 0; i < 2; i++) {
+      disk.setFreeBytes(100 * MIB);
+      guard.claim(1);
+      disk.setFreeBytes(MIB + 16 * MIB); // replication has used its share
+      guard.changed();
+
+      assertThatThrownBy(() -> guard.claim(1)).isInstanceOf(ObjectStoreException.class);
+      guard.claim(8 * MIB, true);
+      assertThatThrownBy(() -> guard.claim(1, true)).isInstanceOf(ObjectStoreException.class);
+    }
+  }
+
+  @Test
+  void neverLendsTheLastQuarter() throws Exception {
+    SimSegmentDisk disk = new SimSegmentDisk(1);
+    disk.setFreeBytes(MIB + 8 * MIB);
+
+    assertThatThrownBy(() -> new OsdDiskReserveGuard(disk, MIB, Purpose.CLIENT).claim(1, true))
+        .isInstanceOf(ObjectStoreException.class);
+  }
 }

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
@@ -35,7 +36,7 @@ public final class SimObjectStore {
   /** Some dozens of small objects. */
   private static final int CACHE_BYTES = 16 << 10;
 
-  private final ObjectStore.Sizes sizes;
+  private ObjectStore.Sizes sizes;
   private final Random random;
   private final boolean stepwise;
   private final Deque<Runnable> syncs = new ArrayDeque<>();
@@ -393,6 +394,24 @@ public final class SimObjectStore {
   public void heal() {
     disk.inject(SimSegmentDisk.Fault.NONE, 0);
     disk.setFreeBytes(1L << 30);
+  }
+
+  /** Gives the disk a recovery reserve, from the next start on. */
+  public void keepReserve() {
+    sizes =
+        new ObjectStore.Sizes(
+            sizes.segmentBytes(),
+            1,
+            sizes.blockMapCacheBytes(),
+            sizes.preallocatedBlocks(),
+            sizes.inlineBlocks(),
+            sizes.objectsPerStep());
+  }
+
+  /** Fills the disk as far as clients can; see {@link #keepReserve}. */
+  public void fillToReserve() {
+    disk.setFreeBytes(RecoveryReserve.bytes(disk.totalBytes()));
+    store.space().changed();
   }
 
   /** Makes the disk full for data writes. */

@@ -33,6 +33,7 @@ final class ClosedFileDataSimTest {
   private static final int SEEDS = 10;
 
   private static final Name FILE = Name.of("file");
+  private static final Name ORIGINAL = Name.of("old1");
   private static final int LENGTH = 1024;
 
   /** A writer of the given kind, and a Java client that reads. */
@@ -198,65 +199,98 @@ final class ClosedFileDataSimTest {
     run.assertContent(bytes(LENGTH, 1));
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void closedFilesThatWaitForSpaceCanBeDeletedAfterAnEviction(boolean isNameTaken)
-      throws IOException {
-    Run run = new Run(SimMount.Kind.DEFERRING);
-    run.cluster.clusterFaultInjector.countScriptedFault();
-    run.cluster.osds.forEach(SimOsd::fill);
+  private static Run withReserves(long seed) throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING, seed, ClusterSimSafetyRules.ALL, 1 << 20);
+    run.cluster.osds.forEach(SimOsd::keepReserve);
+    run.losePowerAtOsds(0);
+    run.pass(5);
+    return run;
+  }
+
+  /** Stores an original, fills the OSDs, and writes a copy. */
+  private static void copyOntoFullOsds(Run run, Consumer<SimOsd> fill) {
+    writeFiles(run, run.directory, "old");
+    run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    run.cluster.osds.forEach(fill);
     run.writeAndClose();
-    Name second = Name.of("second");
-    OpenedFile file = run.create(second);
-    run.write(run.writer, file, bytes(LENGTH, 2));
-    run.close(run.writer, file).orThrow();
-    run.call(run.other, fs -> fs.readDirectory(run.directory, 0, 10)).orThrow();
-    if (isNameTaken) {
-      run.call(run.other, fs -> fs.makeDirectory(run.directory, FILE, 0755, Caller.ROOT)).orThrow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 60})
+  void aCopyOnAFullOsdOutlastsItsOriginalAndTheClientsMachine(int pauseSeconds) throws IOException {
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      Run run = withReserves(seed);
+      copyOntoFullOsds(run, SimOsd::fillToReserve);
+      run.pass(pauseSeconds);
+
+      run.call(run.writer, fs -> fs.unlink(run.directory, ORIGINAL)).orThrow();
+      assertFails(run.call(run.other, fs -> fs.lookup(run.directory, ORIGINAL)), Errno.ENOENT);
+      run.writer.losePower(1, () -> {});
+
+      run.assertContent(bytes(LENGTH, 1));
     }
+  }
+
+  @Test
+  void anUnlinkDoesNotOvertakeACopyForWhichNoReserveIsLeft() throws IOException {
+    Run run = withReserves(1);
+    run.cluster.clusterFaultInjector.countScriptedFault();
+    copyOntoFullOsds(run, SimOsd::fill);
     run.pass(60);
 
-    for (Name name : List.of(FILE, second)) {
-      run.call(run.writer, fs -> fs.getAttributes(run.directory)).orThrow();
-      long inode = run.call(run.writer, fs -> fs.lookup(run.directory, name)).orThrow().inode();
-      run.call(run.writer, fs -> fs.getAttributes(inode)).orThrow();
-      run.call(run.writer, fs -> fs.unlink(run.directory, name)).orThrow();
-    }
+    assertFails(run.call(run.writer, fs -> fs.unlink(run.directory, ORIGINAL)), Errno.ENOSPC);
+    run.writer.losePower(1, () -> {});
 
-    boolean isSynced = run.call(run.writer, VolumeFileSystem::sync) instanceof Result.Ok<?>;
-    assertThat(run.writer.fs().lossesFoundBySync() == 0).isEqualTo(isSynced);
-    run.call(run.writer, VolumeFileSystem::sync).orThrow();
-    for (SimMount mount : List.of(run.writer, run.other)) {
-      assertFails(run.call(mount, fs -> fs.lookup(run.directory, second)), Errno.ENOENT);
-      assertThat(run.call(mount, fs -> fs.lookup(run.directory, FILE)) instanceof Result.Ok<?>)
-          .isEqualTo(isNameTaken);
-    }
+    run.call(run.other, fs -> fs.lookup(run.directory, ORIGINAL)).orThrow();
+  }
+
+  @Test
+  void theMountsNextProcessStoresAClosedFileOnAFullOsd() throws IOException {
+    Run run = withReserves(1);
+    copyOntoFullOsds(run, SimOsd::fillToReserve);
+
+    run.writer.killFor(Duration.ofMillis(100));
+    run.pass(30);
+
+    run.assertContent(bytes(LENGTH, 1));
+  }
+
+  @Test
+  void aMountThatHasUsedTheReserveFailsWritesButNoMetadataChanges() throws IOException {
+    Run run = withReserves(1);
+    copyOntoFullOsds(run, SimOsd::fillToReserve);
+    run.pass(60);
+
+    makeDirectory(run, run.directory, "d");
+    OpenedFile file = run.open(run.writer);
+    MemorySegment more = MemorySegment.ofArray(bytes(LENGTH, 2));
+
+    assertFails(
+        run.call(run.writer, fs -> fs.write(file.handle(), LENGTH, more, false)), Errno.ENOSPC);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aTreeOfStoredAndWaitingFilesCanBeDeleted(boolean isEvicted) throws IOException {
-    Run run = new Run(SimMount.Kind.DEFERRING);
-    run.cluster.clusterFaultInjector.countScriptedFault();
+  void aTreeOfStoredAndBufferedFilesCanBeDeletedFromFullOsds(boolean isRecalled)
+      throws IOException {
+    Run run = withReserves(1);
     long tree = makeDirectory(run, run.directory, "tree");
     long stored = makeDirectory(run, tree, "stored");
     writeFiles(run, stored, "old");
     run.call(run.writer, VolumeFileSystem::sync).orThrow();
-    run.cluster.osds.forEach(SimOsd::fill);
+    run.cluster.osds.forEach(SimOsd::fillToReserve);
     run.writeAndClose();
     writeFiles(run, stored, "new");
     writeFiles(run, makeDirectory(run, tree, "queued"), "new");
-    if (isEvicted) {
+    if (isRecalled) {
       run.call(run.other, fs -> fs.readDirectory(stored, 0, 10)).orThrow();
     }
     run.pass(60);
-
     assertFails(
         run.call(run.writer, fs -> fs.removeDirectory(tree, Name.of("queued"))), Errno.ENOTEMPTY);
+
     assertThat(deleteRecursively(run, run.directory, Name.of("tree"))).isEqualTo(9);
 
-    assertFails(run.call(run.writer, VolumeFileSystem::sync), Errno.ENOSPC);
-    run.cluster.osds.forEach(SimOsd::heal);
     run.call(run.writer, VolumeFileSystem::sync).orThrow();
     run.assertContent(bytes(LENGTH, 1));
     assertFails(run.call(run.other, fs -> fs.lookup(run.directory, Name.of("tree"))), Errno.ENOENT);

@@ -107,7 +107,7 @@ final class SimCachingMount extends StubClusterRpcClient
                 events,
                 new MrcSyncedClock(events),
                 () -> this));
-    this.reads = new CachingMetadataReader(PARTITION.volume(), mrc, holder, metadataWriteBack);
+    this.reads = new CachingMetadataReader(PARTITION.volume(), mrc, holder);
     this.changes =
         new MetadataChangeRouter(PARTITION.volume(), mrc, Optional.of(metadataWriteBack));
   }

@@ -600,6 +600,15 @@ public final class SimOsd {
     store.fill();
   }
 
+  /** See {@link SimObjectStore#keepReserve}; not for a replica set. */
+  public void keepReserve() {
+    ((SimOsdStorage.Unreplicated) store).store().keepReserve();
+  }
+
+  public void fillToReserve() {
+    ((SimOsdStorage.Unreplicated) store).store().fillToReserve();
+  }
+
   /** See {@link SimObjectStore#refuseStartRecords}; not for a replica set. */
   public void refuseStartRecords() {
     ((SimOsdStorage.Unreplicated) store).store().refuseStartRecords();
