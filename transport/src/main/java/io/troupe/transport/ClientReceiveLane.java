@@ -117,7 +117,12 @@ final class ClientReceiveLane implements AutoCloseable {
 
   private synchronized MediaDriverLauncher.EmbeddedDriver ownDriver() {
     if (ownDriver == null) {
-      ownDriver = MediaDriverLauncher.launch(settings, lanes);
+      try {
+        ownDriver = MediaDriverLauncher.launch(settings, lanes);
+      } catch (SharedMemorySpace.ShortageException e) {
+        memory.onShortage();
+        throw e;
+      }
       ownDriver.deliverTo(poller::pollOnCaller);
     }
     return ownDriver;

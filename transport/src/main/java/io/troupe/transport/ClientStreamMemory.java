@@ -23,6 +23,7 @@ final class ClientStreamMemory {
 
   private final BufferPool remainders;
   private volatile int enlarged;
+  private volatile long shortUntilNanos = System.nanoTime();
 
   /** Observes a live view of the client's links. */
   ClientStreamMemory(Collection<OsdLink> links, ObjectStreamSettings settings) {
@@ -44,6 +45,15 @@ final class ClientStreamMemory {
   /** Whether new connections are waiting for memory. */
   boolean hasWaiters() {
     return turn.isLocked();
+  }
+
+  /** Records that a driver had no room to start. */
+  void onShortage() {
+    shortUntilNanos = System.nanoTime() + MAX_WAIT_NANOS;
+  }
+
+  boolean isShort() {
+    return hasWaiters() || System.nanoTime() - shortUntilNanos < 0;
   }
 
   /**

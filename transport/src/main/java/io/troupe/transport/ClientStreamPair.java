@@ -115,7 +115,7 @@ final class ClientStreamPair {
         case REGISTERING -> startHandshake(now);
         case SPEAKING -> exchange(now);
       };
-    } catch (AeronException | IOException e) {
+    } catch (AeronException | IOException | IllegalStateException e) {
       fail(e.getMessage() == null ? e.toString() : e.getMessage());
       return 1;
     }
@@ -209,7 +209,9 @@ final class ClientStreamPair {
       return 0;
     }
     TlsTunnel currentTunnel = tunnel;
-    if (in.poll(currentTunnel == null ? frameAssembler : currentTunnel, FRAGMENTS_PER_POLL) > 0) {
+    if ((protocol.isOpen() || isAllocated(in))
+        && in.poll(currentTunnel == null ? frameAssembler : currentTunnel, FRAGMENTS_PER_POLL)
+            > 0) {
       protocol.onReceived(now);
 
       if (route != null && !route.sameHost()) {
@@ -227,6 +229,17 @@ final class ClientStreamPair {
       fail("closed by the OSD");
     }
     return frameAssembler.takeTraffic();
+  }
+
+  /** Whether the handshake may end. Within a host, the OSD allocates before it answers. */
+  private boolean isAllocated(Subscription in) {
+    if (route == null || route.sameHost()) {
+      return true;
+    }
+    LogBufferAllocator logBuffers = route.ownDriver().orElseThrow().logBuffers;
+    return !in.hasNoImages()
+        && in.images().stream()
+            .allMatch(image -> logBuffers.isAllocated(publicationId, image.correlationId()));
   }
 
   /**

@@ -62,13 +62,17 @@ final class MediaDriverLauncher {
     /** The number of connections with other hosts. */
     final AtomicInteger remotePeers;
 
+    final LogBufferAllocator logBuffers;
+
     private EmbeddedDriver(
         MediaDriver driver,
         ObjectStreamSettings settings,
         AtomicInteger remotePeers,
         MediaDriverIdleStrategy idle,
-        MediaDriverLoop loop) {
+        MediaDriverLoop loop,
+        LogBufferAllocator logBuffers) {
       this.driver = driver;
+      this.logBuffers = logBuffers;
       this.lock = MediaDriverDirectories.lock(Path.of(driver.aeronDirectoryName()));
 
       this.datagram = settings.datagram();
@@ -151,20 +155,27 @@ final class MediaDriverLauncher {
     MediaDriverLoop loop = new MediaDriverLoop(idle);
     Path directory = MediaDriverDirectories.uniquePath(settings.directory());
     try {
-      MediaDriver driver =
-          MediaDriver.launchEmbedded(
-              context(settings, directory, loop).counterValuesBufferLength(counterBytes));
+      MediaDriver.Context context =
+          context(settings, directory, loop).counterValuesBufferLength(counterBytes);
+      LogBufferAllocator logBuffers = LogBufferAllocator.install(context, space);
+      MediaDriver driver = MediaDriver.launchEmbedded(context);
       try {
+        logBuffers.allocateLossReport();
         MediaDriverDirectories.restrictToOwner(directory);
         loop.start(driver.sharedAgentInvoker().agent());
-        return new EmbeddedDriver(driver, settings, remotePeers, idle, loop);
+        return new EmbeddedDriver(driver, settings, remotePeers, idle, loop, logBuffers);
       } catch (RuntimeException | Error e) {
         CloseHelper.quietCloseAll(loop, driver);
         throw e;
       }
-    } catch (RuntimeException | Error e) { // a full file system causes an Error
+    } catch (RuntimeException | Error e) {
       idle.close();
       IoUtil.delete(directory.toFile(), true);
+      if (e instanceof InternalError) { // another process took the space of the control files
+        IllegalStateException shortage = space.shortage(controlBytes);
+        shortage.initCause(e);
+        throw shortage;
+      }
       throw e;
     }
   }
@@ -198,9 +209,6 @@ final class MediaDriverLauncher {
             (id, channel, stream, session, term, mtu, control, source, clock, c, counters) ->
                 incoming.add(session, stream, term, clock.nanoTime()))
         .timerIntervalNs(TIMER_NANOS)
-        .lowStorageWarningThreshold(0)
-        .termBufferSparseFile(true)
-        .performStorageChecks(true)
         .dirDeleteOnStart(true)
         .dirDeleteOnShutdown(true)
         .warnIfDirectoryExists(false)

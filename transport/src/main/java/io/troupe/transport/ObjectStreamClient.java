@@ -121,6 +121,14 @@ public final class ObjectStreamClient implements AutoCloseable {
     return link == null ? Duration.ZERO : Duration.ofNanos(link.roundTripNanos());
   }
 
+  /**
+   * Whether new connections wait for shared memory, so that an OSD is silent through no fault of
+   * its own.
+   */
+  public boolean isShortOfMemory() {
+    return running && memory.isShort();
+  }
+
   public boolean isOnSameHost(StreamEndpoint osd) {
     return osd.hostId().equals(hostId);
   }

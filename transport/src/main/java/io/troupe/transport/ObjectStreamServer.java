@@ -4,6 +4,7 @@ import io.aeron.Aeron;
 import io.aeron.ConcurrentPublication;
 import io.aeron.ExclusivePublication;
 import io.aeron.Image;
+import io.aeron.Publication;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import io.aeron.logbuffer.FragmentHandler;
@@ -14,6 +15,7 @@ import io.troupe.actors.stream.ObjectRequest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.slf4j.Logger;
@@ -347,6 +350,9 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   /** Creates the reply streams to clients on this server's driver. */
   private final class AeronPublicationFactory implements TlsTunnelAcceptor.PublicationFactory {
+    /** The image of the requests, by the registration id of each unfinished reply stream. */
+    private final Map<Long, Long> requestImages = new HashMap<>();
+
     @Override
     public String source(OsdPerClientState.Origin origin) {
       Image image =
@@ -373,6 +379,7 @@ public final class ObjectStreamServer implements AutoCloseable {
             origin.sameHost()
                 ? aeron.asyncAddPublication(uri, stream)
                 : aeron.asyncAddExclusivePublication(uri, stream);
+        requestImages.put(registrationId, requests.correlationId());
         PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(driver.directory()));
         return registrationId;
       } catch (AeronException e) {
@@ -404,15 +411,30 @@ public final class ObjectStreamServer implements AutoCloseable {
       return image;
     }
 
-    @Override
-    public Optional<IpcFrameSender> pollIpc(long registrationId, int stream) {
-      ConcurrentPublication p;
+    /** Returns a reply stream once both streams of its connection have their memory. */
+    private <P extends Publication> Optional<P> pollAllocated(
+        long registrationId, LongFunction<P> find) {
       try {
-        p = aeronResources.client.aeron().getPublication(registrationId);
-      } catch (AeronException e) {
+        P p = find.apply(registrationId);
+        Long requests = requestImages.get(registrationId);
+        if (p == null
+            || requests == null
+            || !driver.logBuffers.isAllocated(requests, p.originalRegistrationId())) {
+          return Optional.empty();
+        }
+        requestImages.remove(registrationId);
+        return Optional.of(p);
+      } catch (AeronException | IllegalStateException e) {
+        abandon(registrationId);
         throw new IllegalStateException(e.getMessage(), e);
       }
-      if (p == null) {
+    }
+
+    @Override
+    public Optional<IpcFrameSender> pollIpc(long registrationId, int stream) {
+      Optional<ConcurrentPublication> p =
+          pollAllocated(registrationId, aeronResources.client.aeron()::getPublication);
+      if (p.isEmpty()) {
         return Optional.empty();
       }
       PollerWakeupRegistry.Key listener = new PollerWakeupRegistry.Key(driver.directory(), stream);
@@ -423,7 +445,7 @@ public final class ObjectStreamServer implements AutoCloseable {
       peersWithWakeup.addAndGet(neighbour);
       return Optional.of(
           new IpcFrameSender(
-              p,
+              p.get(),
               client,
               driver::updateWindows,
               () -> {
@@ -438,21 +460,18 @@ public final class ObjectStreamServer implements AutoCloseable {
 
     @Override
     public Optional<FragmentingDatagramSender> pollUdp(long registrationId) {
-      ExclusivePublication p;
-      try {
-        p = aeronResources.client.aeron().getExclusivePublication(registrationId);
-      } catch (AeronException e) {
-        throw new IllegalStateException(e.getMessage(), e);
-      }
-      if (p == null) {
+      Optional<ExclusivePublication> p =
+          pollAllocated(registrationId, aeronResources.client.aeron()::getExclusivePublication);
+      if (p.isEmpty()) {
         return Optional.empty();
       }
       driver.remotePeers.incrementAndGet();
-      return Optional.of(driver.sender(p, driver.remotePeers::decrementAndGet));
+      return Optional.of(driver.sender(p.get(), driver.remotePeers::decrementAndGet));
     }
 
     @Override
     public void abandon(long registrationId) {
+      requestImages.remove(registrationId);
       if (!aeronResources.isClosed()) {
         aeronResources.client.aeron().asyncRemovePublication(registrationId);
       }

@@ -69,8 +69,7 @@ record OsdStreamRoute(
   }
 
   String subscription(int replyStream) {
-    return TermLengths.subscription(
-        responses.map(r -> r.subscription(replies, replyStream)).orElse(replies), termBytes);
+    return responses.map(r -> r.subscription(replies, replyStream)).orElse(replies);
   }
 
   String publication(long subscriptionId, DatagramSize datagram) {

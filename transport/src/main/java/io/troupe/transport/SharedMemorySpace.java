@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Accounts for the space in the drivers' directory. Their larger files are sparse, and a process
- * gets SIGBUS if it writes to one on a full file system. The full sizes of all processes' files
- * must therefore fit. Thread-safe.
+ * Estimates the free space in the drivers' directory, to choose the sizes of streams. Sparse files
+ * count in full, because they are about to be allocated or belong to an older release. If processes
+ * reserve the same space, {@link LogBufferAllocator} refuses one of them. Thread-safe.
  */
 final class SharedMemorySpace {
   private static final long SCAN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -28,7 +28,16 @@ final class SharedMemorySpace {
   private static final long MIB = 1 << 20;
 
   /** Left for a mount's other files, and for processes that reserve at the same time. */
-  private static final long MARGIN_BYTES = 2 * MIB;
+  static final long MARGIN_BYTES = 2 * MIB;
+
+  /** The directory is too full. The message names the remedy. */
+  static final class ShortageException extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    private ShortageException(String message) {
+      super(message);
+    }
+  }
 
   private record Reservation(long bytes, long nanos) {}
 
@@ -113,12 +122,15 @@ final class SharedMemorySpace {
     refused.remove(file);
   }
 
-  IllegalStateException shortage(long bytes) {
-    return new IllegalStateException(
+  ShortageException shortage(long bytes) {
+    return new ShortageException(
         ("%s has %d MiB, of which %d MiB are available, and data streams need %d MiB: enlarge"
                 + " it (for a container by --shm-size), or set troupe.stream.directory")
             .formatted(
-                directory, total() / MIB, Math.max(0, free()) / MIB, Math.ceilDiv(bytes, MIB)));
+                directory,
+                total() / MIB,
+                Math.max(0, Math.min(free(), usable())) / MIB,
+                Math.ceilDiv(bytes, MIB)));
   }
 
   private long totalFileSize() throws IOException {

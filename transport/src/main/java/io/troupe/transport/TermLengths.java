@@ -23,9 +23,6 @@ final class TermLengths {
   private static final long MAX_KEPT_FREE_BYTES = 256 << 20;
   private static final long SCARCE_BYTES = 64 << 20;
 
-  /** Allocating longer terms in advance would stall the driver's other streams. */
-  private static final int MAX_PREALLOCATED = 2 << 20;
-
   private static final int TERMS_PER_CONNECTION = 6;
   private static final int METADATA_BYTES = 2 * 4096;
 
@@ -72,16 +69,12 @@ final class TermLengths {
   }
 
   static String publication(String channel, int term, DatagramSize datagram) {
-    String sized = subscription(channel, term) + "|term-length=" + term;
+    String sized = channel + (channel.contains("?") ? "|" : "?") + "term-length=" + term;
     if (term > LIGHT) {
       return sized;
     }
     int datagramBytes = datagram.within(term).bytes();
     int mtu = Math.min(datagram.batchBytes(), term / 8 / datagramBytes * datagramBytes);
     return sized + "|linger=500ms|mtu=" + mtu; // a short linger returns the memory sooner
-  }
-
-  static String subscription(String channel, int term) {
-    return channel + (channel.contains("?") ? "|" : "?") + "sparse=" + (term > MAX_PREALLOCATED);
   }
 }

@@ -120,7 +120,9 @@ public final class ObjectStreamIo implements ObjectIo {
     return !lacksMajority
         && cluster.nodesOf(osd).stream()
             .flatMap(node -> view.service(node).stream())
-            .flatMap(s -> s.record().stream().stream())
-            .anyMatch(streams::isReachable);
+            .anyMatch(
+                s ->
+                    s.record().stream().filter(streams::isReachable).isPresent()
+                        || (s.online() && streams.isShortOfMemory()));
   }
 }

@@ -21,11 +21,7 @@ public record WriteJournalDirectory(Path directory, VolumeId volume, long reserv
 
   private static final String PREFIX = "troupe-writes-";
 
-  /**
-   * For object streams, or three eighths of a small file system. Aeron's larger term buffers are
-   * sparse files in the same directory, and a store into one raises SIGBUS once the file system is
-   * full.
-   */
+  /** For object streams, or three eighths of a small file system. */
   private static final long RESERVED_BYTES = 192L << 20;
 
   public WriteJournalDirectory(Path directory, VolumeId volume) {
