@@ -1,6 +1,9 @@
 package io.troupe.transport;
 
 import io.aeron.driver.CongestionControl;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.Map;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
@@ -9,6 +12,7 @@ import org.agrona.collections.Long2ObjectHashMap;
  */
 final class IncomingStreams {
   private final Long2ObjectHashMap<RttCongestionControl> streams = new Long2ObjectHashMap<>();
+  private final Map<InetSocketAddress, RttCongestionControl> newestBySender = new HashMap<>();
   private final int bufferBytes;
   private final DatagramSize datagram;
 
@@ -18,14 +22,22 @@ final class IncomingStreams {
   }
 
   /** Registers a stream until its congestion control is closed. */
-  CongestionControl add(int session, int stream, int termBytes, long now) {
+  CongestionControl add(
+      int session, int stream, int termBytes, InetSocketAddress sender, long now) {
     RttCongestionControl control =
         new RttCongestionControl(
             termBytes,
             bufferBytes,
             datagram,
             now,
-            closed -> streams.remove(Long.valueOf(key(session, stream)), closed));
+            closed -> {
+              streams.remove(Long.valueOf(key(session, stream)), closed);
+              newestBySender.remove(sender, closed);
+            });
+    RttCongestionControl former = newestBySender.put(sender, control);
+    if (former != null) {
+      control.inheritRoundTrip(former);
+    }
     streams.put(key(session, stream), control);
     return control;
   }

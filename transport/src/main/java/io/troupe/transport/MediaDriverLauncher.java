@@ -207,7 +207,7 @@ final class MediaDriverLauncher {
         .socketRcvbufLength(buffer)
         .congestControlSupplier(
             (id, channel, stream, session, term, mtu, control, source, clock, c, counters) ->
-                incoming.add(session, stream, term, clock.nanoTime()))
+                incoming.add(session, stream, term, source, clock.nanoTime()))
         .timerIntervalNs(TIMER_NANOS)
         .dirDeleteOnStart(true)
         .dirDeleteOnShutdown(true)

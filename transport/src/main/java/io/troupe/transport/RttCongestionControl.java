@@ -88,6 +88,16 @@ final class RttCongestionControl implements CongestionControl {
     this.closed = closed;
   }
 
+  /**
+   * Takes over the measurement of a smaller stream that this one replaces. That stream's data fills
+   * the path's queues, so this one's own probes would take a local network for a long path.
+   */
+  void inheritRoundTrip(RttCongestionControl former) {
+    if (former.maxBytes < maxBytes) {
+      roundTripNanos = former.roundTripNanos;
+    }
+  }
+
   @Override
   public boolean shouldMeasureRtt(long now) {
     return now - lastProbeNanos

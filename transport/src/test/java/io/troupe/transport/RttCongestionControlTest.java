@@ -103,4 +103,14 @@ final class RttCongestionControlTest {
       assertThat(afterReceiving(0, false)).isEqualTo(reduced);
     }
   }
+
+  @Test
+  void aStreamThatGrowsUnderLoadKeepsItsLocalWindow() {
+    IncomingStreams incoming = new IncomingStreams(8 << 20, new DatagramSize(1408));
+    incoming.add(1, 1, TermLengths.LIGHT, SOURCE, 0).onRttMeasurement(0, MILLI, SOURCE);
+
+    window = (RttCongestionControl) incoming.add(2, 1, TERM, SOURCE, 0);
+
+    assertThat(after(100, 13 * MILLI, false)).isEqualTo(RttCongestionControl.MAX_LAN_BYTES);
+  }
 }
