@@ -228,7 +228,11 @@ final class ClientStreamPair {
     if (protocol.isOpen() && in.hasNoImages()) {
       fail("closed by the OSD");
     }
-    return frameAssembler.takeTraffic();
+    long traffic = frameAssembler.takeTraffic();
+    if (traffic > 0) {
+      protocol.onProgress();
+    }
+    return traffic;
   }
 
   /** Whether the handshake may end. Within a host, the OSD allocates before it answers. */

@@ -81,7 +81,9 @@ public final class ObjectStreamClient implements AutoCloseable {
    *
    * @param memory has the request's length and is accessible from any thread. A write's data must
    *     not change until the stage completes; a read's destination is never written after that
-   * @param timeout limits the time in the queue and, separately, the wait for the OSD
+   * @param timeout limits the time in the queue and, separately, the wait for the OSD. Both are
+   *     extended while a stream with short terms makes progress, but a client's change never starts
+   *     later than twice the timeout
    * @return failures are values. ETIMEDOUT means no reply, and is safe to retry: an OSD never
    *     starts a request from an earlier connection or after its deadline
    */

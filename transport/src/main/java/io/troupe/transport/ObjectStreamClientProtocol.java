@@ -27,6 +27,9 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   /** Those of Aeron, TLS and HELLO together. */
   private static final int HANDSHAKE_ROUND_TRIPS = 4;
 
+  /** The longest pause of a stream that makes progress; repairing a loss takes two. */
+  private static final int PAUSE_ROUND_TRIPS = 4;
+
   /** The progress of a {@link FrameBody.Swap}. */
   enum SwapState {
     NONE,
@@ -77,6 +80,10 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
 
   private MemorySegment greeting = MemorySegment.NULL;
   private boolean timedOut;
+
+  /** Whether request or reply data has moved since the last tick. */
+  private boolean hasProgressed;
+
   private long lastReceivedNanos;
   private long lastHelloNanos;
   private long lastPingNanos;
@@ -154,6 +161,7 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
   void sendPending(long now) {
     if (phase == Phase.OPEN) {
       if (window.sendRemainder(now)) {
+        onProgress();
         lastReceivedNanos = now; // the OSD is consuming, and pings wait behind the frame
       }
       if (swapState == SwapState.UNSENT
@@ -211,8 +219,18 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
     lastReceivedNanos = now;
   }
 
+  void onProgress() {
+    hasProgressed = true;
+  }
+
   /** Fails expired requests, sends pings, and ends a dead or idle connection. */
   void tick(long now) {
+    // On a long path, short terms need longer for a window than the callers' timeouts allow.
+    if (hasProgressed && out != null && out.termBytes() <= TermLengths.LIGHT) {
+      window.extendDeadlines(
+          now + Math.min(PAUSE_ROUND_TRIPS * roundTripNanos, settings.silenceTimeout().toNanos()));
+    }
+    hasProgressed = false;
     for (PendingClientObjectRequest p : window.expire(now)) {
       p.fail(
           Errno.ETIMEDOUT,

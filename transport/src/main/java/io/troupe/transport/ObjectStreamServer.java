@@ -388,6 +388,13 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
+    public long position(OsdPerClientState.Origin origin) {
+      Image image =
+          origin.sameHost() ? null : aeronResources.udp.imageBySessionId(origin.session());
+      return image == null ? 0 : image.position();
+    }
+
+    @Override
     public int grantedTerm(int current, int mayGrow) {
       return space.grantedTerm(current, mayGrow);
     }

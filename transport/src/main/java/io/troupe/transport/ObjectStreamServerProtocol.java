@@ -48,6 +48,11 @@ final class ObjectStreamServerProtocol {
 
     void abandon(long registrationId);
 
+    /** Returns how far a client's request stream has been read; 0 if that is unknown. */
+    default long position(OsdPerClientState.Origin origin) {
+      return 0;
+    }
+
     /** See {@link TermLengths#granted}. */
     default int grantedTerm(int current, int mayGrow) {
       return TermLengths.MAX;
@@ -247,6 +252,7 @@ final class ObjectStreamServerProtocol {
     long now = clock.getAsLong();
     for (Iterator<OsdPerClientState> i = peers.values().iterator(); i.hasNext(); ) {
       OsdPerClientState connectedStreamClient = i.next();
+      connectedStreamClient.onPosition(replyStreams.position(connectedStreamClient.origin()), now);
       if (connectedStreamClient.isLost() || connectedStreamClient.isSilent(now)) {
         i.remove();
         drop(connectedStreamClient);

@@ -64,6 +64,7 @@ final class OsdFlowControlWindow {
   private @Nullable FrameSink out;
   private int frameVersion = ObjectStreamFrameHeader.VERSION;
   private long nextCorrelation;
+  private long lastAnswered;
   private int bytesInFlight;
   private int windowBytes;
   private int windowRequests;
@@ -263,6 +264,7 @@ final class OsdFlowControlWindow {
   Optional<PendingClientObjectRequest> finish(long correlation, long now) {
     PendingClientObjectRequest p;
     synchronized (this) {
+      lastAnswered = correlation;
       p = inFlight.remove(correlation);
       AbandonedRequest late = abandoned.remove(correlation);
       bytesInFlight -= (p == null ? 0 : p.bytes()) + (late == null ? 0 : late.bytes());
@@ -270,6 +272,23 @@ final class OsdFlowControlWindow {
     }
     runDeferredCompletions();
     return Optional.ofNullable(p);
+  }
+
+  /**
+   * Keeps requests from expiring before the given time, because they wait behind other data. A
+   * request that a whole window has overtaken waits for something else. Start deadlines that the
+   * OSD has received stay as they are.
+   */
+  synchronized void extendDeadlines(long until) {
+    inFlight.forEach(
+        (correlation, p) -> {
+          if (lastAnswered - correlation < windowRequests) {
+            p.extendDeadline(until);
+          }
+        });
+    queued.stream()
+        .filter(PendingClientObjectRequest::mayStartLate)
+        .forEach(p -> p.extendDeadline(until));
   }
 
   /** Removes and returns the expired requests. */

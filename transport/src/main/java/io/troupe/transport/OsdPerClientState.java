@@ -67,6 +67,8 @@ final class OsdPerClientState {
   private long fullSince;
 
   private long lastReceivedNanos;
+  private long position;
+  private long positionNanos;
 
   OsdPerClientState(
       ConnectionId connectionId,
@@ -83,6 +85,7 @@ final class OsdPerClientState {
     this.settings = settings;
     this.rules = rules;
     this.lastReceivedNanos = now;
+    this.positionNanos = now;
   }
 
   ConnectionId identity() {
@@ -283,6 +286,15 @@ final class OsdPerClientState {
 
   void onReceived(long now) {
     lastReceivedNanos = now;
+  }
+
+  /** Counts progress within a frame, which a slow stream may carry for longer than the timeout. */
+  void onPosition(long current, long now) {
+    if (current > position && positionNanos - lastReceivedNanos > 0) {
+      lastReceivedNanos = positionNanos;
+    }
+    position = current;
+    positionNanos = now;
   }
 
   boolean isSilent(long now) {

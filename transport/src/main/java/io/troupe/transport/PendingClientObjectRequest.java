@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,18 @@ final class PendingClientObjectRequest {
       case WRITE, PUNCH, SHOW -> MemorySegment.NULL;
       case BATCH, CACHE -> memory.asSlice(0, Math.min(replyBytes, memory.byteSize()));
     };
+  }
+
+  /** False for a client's change, whose timeout may keep it within a lease. */
+  boolean mayStartLate() {
+    return request.kind() == ObjectRequest.Kind.READ
+        || request.target() instanceof ObjectTarget.SetStorage;
+  }
+
+  void extendDeadline(long until) {
+    if (until - deadlineNanos > 0) {
+      deadlineNanos = until;
+    }
   }
 
   long timeoutNanos() {

@@ -41,6 +41,8 @@ final class TlsTunnelAcceptor implements FragmentHandler {
 
     void abandon(long registrationId);
 
+    long position(OsdPerClientState.Origin origin);
+
     int grantedTerm(int current, int mayGrow);
   }
 
@@ -230,6 +232,11 @@ final class TlsTunnelAcceptor implements FragmentHandler {
             : publications
                 .pollUdp(registrationId)
                 .map(s -> PiecewiseFrameSender.over(s, remainders));
+      }
+
+      @Override
+      public long position(OsdPerClientState.Origin origin) {
+        return publications.position(origin);
       }
 
       @Override

@@ -268,4 +268,36 @@ final class OsdFlowControlWindowTest {
     assertThat(window.end()).containsExactlyInAnyOrder(sent, unsent);
     assertThat(window.submit(read(1), 0)).isEqualTo(OsdFlowControlWindow.SubmitResult.ENDED);
   }
+
+  @Test
+  void progressDelaysTheTimeoutOfReadsButNotTheStartOfAWrite() {
+    window.open(recordingSink, 100, 4, 0);
+    PendingClientObjectRequest write =
+        new PendingClientObjectRequest(
+            ObjectRequest.of(
+                ObjectRequest.Kind.WRITE, ObjectTarget.live(FILE, 0, 0), new ObjectExtent(0, 0, 1)),
+            MemorySegment.ofArray(new byte[1]),
+            Duration.ofSeconds(5));
+    List.of(read(100), read(100), write).forEach(p -> window.submit(p, 0));
+
+    window.extendDeadlines(9 * SECOND);
+
+    assertThat(window.expire(9 * SECOND)).containsExactly(write);
+    assertThat(window.expire(10 * SECOND)).hasSize(2);
+  }
+
+  @Test
+  void anOvertakenRequestExpiresDespiteProgress() {
+    window.open(recordingSink, 100, 4, 0);
+    PendingClientObjectRequest stuck = read(1);
+    window.submit(stuck, 0);
+    for (int i = 1; i <= 4; i++) {
+      window.submit(read(1), 0);
+      assertThat(window.finish(i, 0)).isPresent();
+    }
+
+    window.extendDeadlines(9 * SECOND);
+
+    assertThat(window.expire(6 * SECOND)).containsExactly(stuck);
+  }
 }

@@ -150,4 +150,17 @@ final class OsdPerClientStateTest {
     assertThat(connectedStreamClient.drain(0)).isTrue();
     assertThat(connectedStreamClient.requestsInFlight()).isZero();
   }
+
+  @Test
+  void aClientIsNotSilentWhileOneFrameKeepsArriving() {
+    long step = SETTINGS.silenceTimeout().toNanos();
+    for (int i = 1; i <= 10; i++) {
+      connectedStreamClient.onPosition(i, i * step);
+      assertThat(connectedStreamClient.isSilent(i * step)).isFalse();
+    }
+
+    connectedStreamClient.onPosition(10, 12 * step);
+
+    assertThat(connectedStreamClient.isSilent(12 * step)).isTrue();
+  }
 }
