@@ -12,8 +12,9 @@ import java.util.stream.IntStream;
  * The layout of a file: which OSD or replica set stores each object. A <i>column</i> is an index
  * into {@link #osds}, and stays valid when the layout grows or data migrates.
  *
- * <p>A layout is binding below {@link #placedBytes} and below the file's size. The last span serves
- * all objects beyond its end, but a newer version of the layout may place those elsewhere.
+ * <p>Clients write below {@link #placedBytes} and below the file's size. The last span serves all
+ * objects beyond its end, but a newer version of the layout may place any object beyond the file's
+ * size and data elsewhere.
  *
  * @param version the view number, incremented by every change of the list
  * @param replicas the layout as releases before 0.4 read it
@@ -172,6 +173,13 @@ public record ReplicaLocationList(
     return spans.isEmpty()
         ? osds().subList(0, (int) Math.min(objects, striping().width()))
         : parts.stream().filter(part -> nextObject(parts.indexOf(part), 0) < objects).toList();
+  }
+
+  /** Returns the parts that have objects from the given one on. */
+  public List<OsdId> osdsFrom(long object) {
+    return osds().stream()
+        .filter(part -> nextObject(osds().indexOf(part), object) < Long.MAX_VALUE)
+        .toList();
   }
 
   /** Returns the size of those objects of a part that overlap a range of the file. */

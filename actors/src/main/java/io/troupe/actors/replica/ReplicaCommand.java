@@ -181,7 +181,8 @@ public sealed interface ReplicaCommand {
       int truncateEpoch,
       AppendOffsetAllocator.Places places,
       List<MigrationSourceOsd> former,
-      ActorRef<Result<Done>> replyTo)
+      ActorRef<Result<Done>> replyTo,
+      @AddedInLaterRelease List<LayoutFence> fences)
       implements ReplicaCommand {}
 
   /** Sent by the source to abort a migration attempt and all earlier ones. */
@@ -283,6 +284,15 @@ public sealed interface ReplicaCommand {
     /** The pseudo-file whose entity answers. No set has the number 0. */
     public static final FileId FILE = Coding.file(0);
   }
+
+  /**
+   * Durably sets a fence, but not before the end of the replica's data, synced or not. The reply is
+   * the first fenced object. It works on a full disk. Since protocol 22.
+   *
+   * @param ignoredEnd data that ends at or before this packed position does not count
+   */
+  record Fence(LayoutFence fence, long ignoredEnd, ActorRef<Result<Long>> replyTo)
+      implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

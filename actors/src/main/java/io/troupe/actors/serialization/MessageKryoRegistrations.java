@@ -81,6 +81,7 @@ import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
@@ -536,6 +537,8 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         VolumeCommand.GetGrowthLimits.class,
         LayoutGrowthLimits.class,
         VolumeCommand.SetLayout.class,
-        ReplicaCommand.GetFreeSpace.class);
+        ReplicaCommand.GetFreeSpace.class,
+        LayoutFence.class,
+        ReplicaCommand.Fence.class);
   }
 }

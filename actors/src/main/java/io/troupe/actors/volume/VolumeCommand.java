@@ -848,10 +848,7 @@ public sealed interface VolumeCommand {
       implements Repeatable {}
 
   /** The first step of {@link io.troupe.actors.file.FileCommand.Grow}. It recalls no delegation. */
-  record GetGrowthLimits(
-      long inode,
-      Optional<ActorRef<SessionEvent>> releasedBy,
-      ActorRef<Result<LayoutGrowthLimits>> replyTo)
+  record GetGrowthLimits(long inode, boolean releases, ActorRef<Result<LayoutGrowthLimits>> replyTo)
       implements Asked {}
 
   /** Stores the next version of a layout; EAGAIN if it violates the file's present limits. */
@@ -859,7 +856,7 @@ public sealed interface VolumeCommand {
       long inode,
       ReplicaLocationList layout,
       int truncateEpoch,
-      Optional<ActorRef<SessionEvent>> releasedBy,
+      boolean releases,
       ActorRef<Result<ReplicaLocationList>> replyTo)
       implements Asked {}
 

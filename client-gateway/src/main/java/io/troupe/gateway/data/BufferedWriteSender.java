@@ -1,6 +1,8 @@
 package io.troupe.gateway.data;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -471,6 +473,7 @@ final class BufferedWriteSender {
           }
         }
         case Result.Failed<ObjectIoResult> failure -> {
+          LayoutGrowthClient.writeRefused(open, request.viewVersion(), failure);
           boolean isAlive = writeBack.content().io().isAlive(osd);
           if (refused(extent, failure, isAlive)) {
             writeBack.content().refreshInBackground(open);
@@ -636,7 +639,7 @@ final class BufferedWriteSender {
   private void verify() {
     long soleWriterSince = leases.soleWriterSince(inode);
     FileFlusher.call(
-        () -> writeBack.content().describe(open, 0),
+        this::describeAndPlace,
         reply -> {
           Optional<AttributesAndLayout> toClaim = verified(soleWriterSince, reply);
           FileFlusher.call(
@@ -650,6 +653,14 @@ final class BufferedWriteSender {
                 writeBack.wakeWriters();
               });
         });
+  }
+
+  /** Another client may have fenced or shortened the layout for which the writes were buffered. */
+  private CompletionStage<Result<AttributesAndLayout>> describeAndPlace() {
+    OpenFileIo io = writeBack.content();
+    return then(
+        io.describe(open, 0),
+        file -> map(io.growth().extend(open, content.sizeBytes()), _ -> file));
   }
 
   /** Returns the file if it is unchanged, but this client was not its sole writer throughout. */

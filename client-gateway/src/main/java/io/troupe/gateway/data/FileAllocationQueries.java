@@ -68,17 +68,27 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
     return ClusterFeature.GROWING_LAYOUTS.isEnabled(cluster.view());
   }
 
-  /** Whether this client's layout of the file is binding up to the offset. */
+  /** Whether this client may write up to the offset with its layout of the file. */
   boolean isPlaced(OpenInode open, long end) {
-    return end <= open.content().placedBytes()
-        || (open.content().target().xlocs().spans().isEmpty() && !layoutsGrow());
+    return end <= open.content().layout().writableBytes() || hasFixedLayout(open);
+  }
+
+  /** Whether this client's layout locates all data that it must see below the offset. */
+  boolean isLocated(OpenInode open, long end) {
+    FileWriteState file = open.content();
+    return Math.min(end, file.confirmedBytes()) <= file.layout().readableBytes()
+        || hasFixedLayout(open);
+  }
+
+  private boolean hasFixedLayout(OpenInode open) {
+    return open.content().target().xlocs().spans().isEmpty() && !layoutsGrow();
   }
 
   /** Runs an action once the layout covers the known size, which another client may have raised. */
   public <T> CompletionStage<Result<T>> withLayout(
       OpenInode open, Supplier<CompletionStage<Result<T>>> action) {
-    long size = open.content().sizeBytes();
-    if (isPlaced(open, size)) {
+    long size = open.content().confirmedBytes();
+    if (isLocated(open, size)) {
       return action.get();
     }
     int epoch = open.content().truncateEpoch();
@@ -89,7 +99,9 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
                 open.file().partition(), r -> new VolumeCommand.Describe(inode, r)),
         d -> {
           open.content().applyDescription(d);
-          open.content().located(epoch, size);
+          if (epoch == open.content().truncateEpoch()) {
+            open.content().layout().located(size);
+          }
           return withLayout(open, action);
         });
   }

@@ -48,14 +48,7 @@ public final class FileWriteState {
       long gaplessFrom) {}
 
   private final FlushSafetyRules rules;
-  private ReplicaLocationList xlocs;
-
-  /** A size that the file had in this truncate epoch before the MRC returned the layout. */
-  private long locatedBytes;
-
-  /** The next version of the layout may place the objects from this offset on elsewhere. */
-  private long releasedFromBytes = Long.MAX_VALUE;
-
+  private final CachedLayout layout;
   private long sizeBytes;
   private int truncateEpoch;
 
@@ -138,7 +131,7 @@ public final class FileWriteState {
   FileWriteState(AttributesAndLayout d, FlushSafetyRules rules, Supplier<UnsyncedLog> log) {
     this.logged = new UnjournaledWriteTracker(d.attributes().inode(), log);
     this.rules = rules;
-    this.xlocs =
+    ReplicaLocationList xlocs =
         d.xlocs()
             .orElseThrow(
                 () ->
@@ -146,7 +139,7 @@ public final class FileWriteState {
                         "inode " + d.attributes().inode() + " is not a regular file"));
     this.sizeBytes = d.attributes().sizeBytes();
     this.confirmedBytes = sizeBytes;
-    this.locatedBytes = sizeBytes;
+    this.layout = new CachedLayout(xlocs, sizeBytes);
     this.truncateEpoch = d.attributes().truncateEpoch();
     this.completedEpoch = d.truncatePending() ? truncateEpoch - 1 : truncateEpoch;
     this.readLimitBytes = readLimitOf(d);
@@ -194,7 +187,10 @@ public final class FileWriteState {
 
   private Target newTarget() {
     return new Target(
-        xlocs, completedEpoch, completedEpoch >= truncateEpoch && !needsDescription, losses);
+        layout.xlocs(),
+        completedEpoch,
+        completedEpoch >= truncateEpoch && !needsDescription,
+        losses);
   }
 
   public Target target() {
@@ -239,43 +235,17 @@ public final class FileWriteState {
     return needsDescription;
   }
 
-  // ---- the layout
-
-  /** Returns the offset up to which no growth of the layout changes the place of an object. */
-  long placedBytes() {
-    return Math.max(locatedBytes, Math.min(releasedFromBytes, xlocs.placedBytes()));
+  CachedLayout layout() {
+    return layout;
   }
 
-  /** Whether this client may have written objects that only its open has kept in their places. */
-  boolean reliesOnOpen() {
-    return writesDone > 0 && sizeBytes > Math.max(locatedBytes, xlocs.permanentBytes());
+  void applyLayout(ReplicaLocationList xlocs) {
+    layout.update(xlocs);
+    target = newTarget();
   }
 
-  void applyLayout(ReplicaLocationList layout) {
-    if (layout.version() > xlocs.version()) {
-      long objects =
-          Math.ceilDiv(Math.min(writtenBytes(), placedBytes()), xlocs.striping().objectSizeBytes());
-      if ((writesDone > 0 || writesInFlight > 0)
-          && layout.isSpread()
-          && !layout.endingAt(objects).equals(xlocs.endingAt(objects))) {
-        recordLoss(); // the MRC had forgotten this open, and another client has ended a span early
-      }
-      xlocs = layout;
-      releasedFromBytes = Long.MAX_VALUE;
-      target = newTarget();
-    }
-  }
-
-  void located(int epoch, long bytes) {
-    if (epoch == truncateEpoch) {
-      locatedBytes = Math.max(locatedBytes, bytes);
-    }
-  }
-
-  /** Gives up the places of all objects beyond this client's writes. */
-  void releaseUnwritten() {
-    long object = xlocs.striping().objectSizeBytes();
-    releasedFromBytes = Math.min(releasedFromBytes, Math.ceilDiv(writtenBytes(), object) * object);
+  long confirmedBytes() {
+    return confirmedBytes;
   }
 
   // ---- buffered writes
@@ -493,6 +463,7 @@ public final class FileWriteState {
    */
   void recordLoss() {
     logged.lost(++losses);
+    layout.writesLost();
     target = newTarget();
   }
 
@@ -518,6 +489,9 @@ public final class FileWriteState {
   void filled(int epoch, long offset, long endOffset) {
     if (epoch == truncateEpoch) {
       writtenRuns.add(offset, endOffset);
+      if (offset < endOffset) {
+        layout.written(endOffset);
+      }
     }
     publish();
   }
@@ -551,9 +525,9 @@ public final class FileWriteState {
     if (d.attributes().truncateEpoch() == truncateEpoch) {
       readLimitBytes = readLimitOf(d);
       holesFromBytes = holesFrom(d);
+      layout.located(d.attributes().sizeBytes());
     }
-    d.xlocs().ifPresent(this::applyLayout);
-    located(d.attributes().truncateEpoch(), d.attributes().sizeBytes());
+    d.xlocs().ifPresent(layout::update);
     needsDescription = false;
     target = newTarget();
   }
@@ -569,7 +543,7 @@ public final class FileWriteState {
       truncateEpoch = a.truncateEpoch();
       readLimitBytes = 0; // until the MRC returns a full description
       holesFromBytes = Long.MAX_VALUE;
-      locatedBytes = 0;
+      layout.truncated();
       mark.truncated();
       writtenRuns.truncate(0);
       sizeBytes = a.sizeBytes();
@@ -643,7 +617,7 @@ public final class FileWriteState {
 
   /** Returns the OSDs that have objects within the file's known size. */
   List<OsdId> osdsWithData() {
-    return xlocs.osdsBelow(sizeBytes);
+    return layout.xlocs().osdsBelow(sizeBytes);
   }
 
   /** A dead process has written to the file, so the next close has to reach all of its OSDs. */

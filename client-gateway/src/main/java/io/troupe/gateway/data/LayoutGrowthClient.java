@@ -11,7 +11,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,7 +19,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Has File entities extend their layouts ahead of this client's writes. Confined to the gateway
@@ -28,11 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 public record LayoutGrowthClient(
     FileAllocationQueries space,
     Timer timer,
-    Supplier<ActorRef<SessionEvent>> session,
     Supplier<CompletionStage<Result<Long>>> volumeFreeBytes) {
-  /** A smaller file stays in its first span, even if that OSD is full. */
-  private static final long MIN_RELEASE_BYTES = 16L << 20;
-
   private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** The requests of one open file. */
@@ -44,9 +39,6 @@ public record LayoutGrowthClient(
 
     /** No request that is merely a precaution is sent until then. */
     private OptionalLong pausedUntilNanos = OptionalLong.empty();
-
-    /** The time of the first open, or of the last {@link OpenFileIo#verifyLayout}. */
-    OptionalLong verifiedNanos = OptionalLong.empty();
   }
 
   /**
@@ -67,15 +59,15 @@ public record LayoutGrowthClient(
             && timer.nanos() - state.pausedUntilNanos.getAsLong() < 0)) {
       return true;
     }
-    long placed = file.placedBytes();
+    long placed = file.layout().writableBytes();
     OsdId osd = layout.osdOf(object);
     // The view may lack this file's latest writes, so its size is the margin.
     if (!space.hasFreeSpace(osd, 2 * end)
         && !space.hasFreeSpace(osd, layout.bytesOn(osd, offset, placed))) {
-      var unused = request(open, end, true);
+      var unused = request(open, end, true, false);
     } else if (placed - end < Math.min(state.leadBytes, placed / 4)
         && placed < Attributes.MAX_SIZE_BYTES) {
-      var unused = request(open, placed + 1, false);
+      var unused = request(open, placed + 1, false, false);
     }
     // A reply that came at once has outdated the caller's layout.
     return space.isPlaced(open, end) && file.target().xlocs().version() == layout.version();
@@ -85,16 +77,28 @@ public record LayoutGrowthClient(
   boolean startsObject(OpenInode open, long end) {
     ReplicaLocationList layout = open.content().target().xlocs();
     long written = open.content().writtenBytes();
-    return (written >= MIN_RELEASE_BYTES || !layout.spans().isEmpty())
+    return (written >= layout.permanentBytes() || !layout.spans().isEmpty())
         && layout.striping().objectOf(end - 1) > layout.striping().objectOf(written - 1)
         && space.layoutsGrow();
   }
 
-  /** Fetches a newer layout unless this one covers the offset. The caller must check again. */
+  /** Completes once this client may write up to the offset. */
   CompletionStage<Result<Done>> extend(OpenInode open, long end) {
     return space.isPlaced(open, end)
         ? done()
-        : open.growth().inFlight.orElseGet(() -> request(open, end, false));
+        : then(
+            open.growth().inFlight.orElseGet(() -> request(open, end, false, false)),
+            _ -> extend(open, end));
+  }
+
+  /**
+   * Makes writes ask the File for a newer layout if one has met a fence. Fetching the layout is not
+   * enough, because the File may have failed before it stored the version that the fence demands.
+   */
+  static void writeRefused(OpenInode open, int layoutVersion, Result.Failed<?> failure) {
+    if (LayoutFence.isRejection(failure)) {
+      open.content().layout().fenced(layoutVersion, 0);
+    }
   }
 
   /** For fallocate: ENOSPC unless the range fits on the file's OSDs, or on those it can get. */
@@ -105,7 +109,7 @@ public record LayoutGrowthClient(
     }
     CompletionStage<Result<Done>> full =
         failed(Errno.ENOSPC, "the OSDs of file " + open.file() + " have too little free space");
-    return end < MIN_RELEASE_BYTES || !space.layoutsGrow()
+    return end <= open.content().target().xlocs().permanentBytes() || !space.layoutsGrow()
         ? full
         : then(
             volumeFreeBytes.get(),
@@ -113,29 +117,33 @@ public record LayoutGrowthClient(
                 free < bytes
                     ? full
                     : then(
-                        leaveFullOsd(open, end),
+                        leaveFullOsd(open, Long.MAX_VALUE, end),
                         _ -> space.hasFreeSpace(open, bytes) ? done() : full));
   }
 
-  /** Asks to end the layout after the last written object, and to continue on other OSDs. */
-  CompletionStage<Result<Done>> leaveFullOsd(OpenInode open, long end) {
+  /**
+   * Asks to end the layout after the last written object, and to continue on other OSDs.
+   *
+   * @param repeatedFrom the offset of a failed write that the caller will repeat at the same
+   *     offset, or {@link Long#MAX_VALUE}
+   */
+  CompletionStage<Result<Done>> leaveFullOsd(OpenInode open, long repeatedFrom, long end) {
     return open.growth()
         .inFlight
-        .map(other -> other.thenCompose(_ -> leaveFullOsd(open, end)))
-        .orElseGet(() -> request(open, end, true));
+        .map(other -> other.thenCompose(_ -> leaveFullOsd(open, repeatedFrom, end)))
+        .orElseGet(() -> request(open, end, true, repeatedFrom <= open.content().writtenBytes()));
   }
 
-  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, boolean releases) {
+  private CompletionStage<Result<Done>> request(
+      OpenInode open, long wanted, boolean releases, boolean repeatsWrite) {
     FileWriteState file = open.content();
     State state = open.growth();
-    if (releases) {
-      file.releaseUnwritten();
-    }
     int version = file.target().xlocs().version();
     long written = file.writtenBytes();
-    long placed = file.placedBytes();
-    Optional<ActorRef<SessionEvent>> releasedBy =
-        releases ? Optional.of(session.get()) : Optional.empty();
+    if (releases) {
+      file.layout().fenced(version, written);
+    }
+    long placed = Math.max(written, file.layout().writableBytes());
     CompletableFuture<Result<Done>> ended = new CompletableFuture<>();
     state.inFlight = Optional.of(ended);
     FileFlusher.<ReplicaLocationList>call(
@@ -144,7 +152,7 @@ public record LayoutGrowthClient(
                 .mrc()
                 .ask(
                     open.file(),
-                    r -> new FileCommand.Grow(version, written, wanted, releasedBy, r)),
+                    r -> new FileCommand.Grow(version, written, wanted, releases, repeatsWrite, r)),
         reply -> {
           Result<Done> result = reply.map(_ -> Done.DONE);
           if (reply instanceof Result.Ok<ReplicaLocationList>(ReplicaLocationList layout)) {

@@ -30,11 +30,9 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,30 +58,6 @@ public record OpenFileIo(
   public void opened(OpenInode open) {
     open.sizeRefresh().markRefreshed(now());
     open.osdTruncateCheck().markRefreshed(now());
-    if (open.growth().verifiedNanos.isEmpty()) {
-      open.growth().verifiedNanos = OptionalLong.of(now());
-    }
-  }
-
-  /**
-   * Records a loss if objects that this client wrote were placed elsewhere while the MRC had
-   * forgotten this open. Call once the size is durable, because objects below it keep their places.
-   *
-   * @param mayHaveLapsed whether the MRC may have forgotten the open since a time
-   */
-  public CompletionStage<Result<Done>> verifyLayout(OpenInode open, LongPredicate mayHaveLapsed) {
-    long asked = now();
-    if (!open.content().reliesOnOpen()
-        || !growth.space().layoutsGrow()
-        || !mayHaveLapsed.test(open.growth().verifiedNanos.orElse(asked))) {
-      return done();
-    }
-    return map(
-        describe(open, 0),
-        _ -> {
-          open.growth().verifiedNanos = OptionalLong.of(asked);
-          return Done.DONE;
-        });
   }
 
   private long now() {
@@ -170,7 +144,7 @@ public record OpenFileIo(
       return then(
           refreshFromMrc(open, end), done -> readWithinKnownSize(open, offset, destination));
     }
-    if (!growth.space().isPlaced(open, end)) {
+    if (!growth.space().isLocated(open, end)) {
       return growth.space().withLayout(open, () -> readWithinKnownSize(open, offset, destination));
     }
     FileWriteState.Target t = writeState.target();
@@ -633,7 +607,8 @@ public record OpenFileIo(
     if (result == null) {
       w.done().completeExceptionally(failure);
     } else if (result instanceof Result.Failed<Integer> f && f.errno() == Errno.EAGAIN) {
-      refreshAndRetry(w); // The file was truncated or migrated.
+      LayoutGrowthClient.writeRefused(open, t.xlocs().version(), f);
+      refreshAndRetry(w); // The file was truncated, migrated or fenced.
     } else if (result instanceof Result.Failed<Integer> f
         && f.errno() == Errno.ENOSPC
         && growth.startsObject(open, offset + w.length())) {
@@ -665,7 +640,10 @@ public record OpenFileIo(
     Collection<OsdId> tried = osdsOf(t.xlocs(), offset, w.length());
     var unused =
         growth
-            .leaveFullOsd(w.open(), offset + w.length())
+            .leaveFullOsd(
+                w.open(),
+                w.position() instanceof FixedPosition ? offset : Long.MAX_VALUE,
+                offset + w.length())
             .thenRun(
                 () -> {
                   if (osdsOf(w.open().content().target().xlocs(), offset, w.length())

@@ -211,7 +211,6 @@ final class ClientVolumeComponents {
             new LayoutGrowthClient(
                 space,
                 timer,
-                this::session,
                 () ->
                     AsyncResultCombinators.map(
                         volumeUsageCollector.statistics(), VolumeStatistics::freeBytes)));

@@ -23,7 +23,6 @@ import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.io.BatchingObjectIo;
 import io.troupe.gateway.opens.FileOpener;
 import io.troupe.gateway.opens.OpenFileTable;
-import io.troupe.gateway.session.SessionLeaseRenewer;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
@@ -262,7 +261,7 @@ record FileHandleOperations(
     return open == null
         ? badHandle(handle)
         : space
-            .withLayout(open, () -> flushAndVerify(open, level))
+            .withLayout(open, () -> flush.flush(open, level))
             .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, idempotency));
   }
 
@@ -292,7 +291,8 @@ record FileHandleOperations(
     CompletionStage<Result<Done>> synced =
         open == null
             ? done()
-            : flushAndVerify(
+            : flush
+                .flush(
                     open,
                     open.isClean() || open.releasedAt().isPresent()
                         ? FlushDurabilityLevel.STABLE
@@ -312,7 +312,8 @@ record FileHandleOperations(
   CompletionStage<SyncOutcome> sync() {
     return flushAll(
             open ->
-                flushAndVerify(open, FlushDurabilityLevel.FSYNC)
+                flush
+                    .flush(open, FlushDurabilityLevel.FSYNC)
                     .thenApply(open::withWriteErrorForVolumeSync))
         .thenApply(
             synced -> {
@@ -341,15 +342,6 @@ record FileHandleOperations(
                 : flush
                     .flush(open, FlushDurabilityLevel.STABLE)
                     .thenApply(r -> FileFlusher.meansDeleted(r) ? Result.ok(Done.DONE) : r));
-  }
-
-  private CompletionStage<Result<Done>> flushAndVerify(OpenInode open, FlushDurabilityLevel level) {
-    SessionLeaseRenewer leases = opener.openTracker().leases();
-    return then(
-        flush.flush(open, level),
-        _ ->
-            content.verifyLayout(
-                open, since -> leases.mayHaveLapsed(open.file().partition(), since)));
   }
 
   private CompletionStage<Result<Done>> flushAll(

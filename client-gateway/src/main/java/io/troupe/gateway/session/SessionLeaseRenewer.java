@@ -10,7 +10,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
@@ -27,7 +26,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,9 +56,6 @@ public final class SessionLeaseRenewer {
   /** Ordinary jitter of the clocks stays below this. */
   private static final long MAX_SUSPENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** An MRC respects an open for longer than this after a restart or an eviction. */
-  private static final long OPEN_LEASE_NANOS = ClientStatus.EVICTION_NOTICE.toNanos() / 10 * 9;
-
   /** The client's opens and locks. */
   public interface State {
     ActorRef<SessionEvent> actor();
@@ -89,14 +84,6 @@ public final class SessionLeaseRenewer {
 
     /** The locks were granted without a durable session, so the MRC has no records to verify. */
     boolean isAdopting;
-
-    /** When the MRC last had all opens. */
-    long confirmedNanos;
-
-    long confirmedMillis;
-
-    /** The end of the last period in which the opens were unconfirmed for too long. */
-    OptionalLong lapseEndNanos = OptionalLong.empty();
 
     boolean isUsed;
     boolean wasIdle = true;
@@ -255,27 +242,6 @@ public final class SessionLeaseRenewer {
     return TimeUnit.MILLISECONDS.toNanos(r.lease().lockGraceMillis()) / 10 * 9 - age;
   }
 
-  /** Whether the MRC may have treated this client's files as closed since the given time. */
-  public boolean mayHaveLapsed(PartitionId partition, long sinceNanos) {
-    Partition p = of(partition.number());
-    return isLapsed(p)
-        || (p.lapseEndNanos.isPresent() && p.lapseEndNanos.getAsLong() - sinceNanos >= 0);
-  }
-
-  private boolean isLapsed(Partition p) {
-    long wallNanos = TimeUnit.MILLISECONDS.toNanos(clock.millis() - p.confirmedMillis);
-    return p.renewalsLeft > 0
-        && Math.max(timer.nanos() - p.confirmedNanos, wallNanos) > OPEN_LEASE_NANOS;
-  }
-
-  private void confirmOpens(Partition p, Reply reply) {
-    if (isLapsed(p)) {
-      p.lapseEndNanos = OptionalLong.of(timer.nanos());
-    }
-    p.confirmedNanos = reply.sentNanos();
-    p.confirmedMillis = reply.sentMillis();
-  }
-
   /** Whether the partition may have forgotten the session, which had nothing open there. */
   public boolean isIdle(PartitionId partition) {
     Partition p = of(partition.number());
@@ -296,10 +262,6 @@ public final class SessionLeaseRenewer {
   /** One attempt, or the one in flight; EAGAIN if it is not answered. */
   public CompletionStage<Result<PartitionServerIncarnation>> renew(PartitionId partition) {
     Partition p = of(partition.number());
-    if (p.renewalsLeft == 0) { // nothing was open
-      p.confirmedNanos = timer.nanos();
-      p.confirmedMillis = clock.millis();
-    }
     p.isUsed = true;
     p.renewalsLeft = IDLE_RENEWALS;
     return renew(p);
@@ -339,9 +301,6 @@ public final class SessionLeaseRenewer {
         send(p, List.of(), hasReported ? p.epoch : 0),
         reply -> {
           if (reply.lease().epoch() == p.epoch) {
-            if (hasReported) {
-              confirmOpens(p, reply);
-            }
             return ok(reply);
           }
           List<Long> locked = state.get().suspendLocks(p.id);

@@ -104,9 +104,6 @@ final class WriteBackTest {
               new LayoutGrowthClient(
                   new FileAllocationQueries(cluster, mrc),
                   sim,
-                  () -> {
-                    throw new AssertionError("no layout grows");
-                  },
                   () -> AsyncResultCombinators.ok(0L))),
           memory,
           leases,

@@ -5,10 +5,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
-import java.util.Optional;
 import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -40,12 +38,11 @@ sealed interface FileStateChange<R> {
   }
 
   /** The layout has grown; see {@link VolumeCommand.SetLayout}. */
-  record Grown(
-      ReplicaLocationList layout, int truncateEpoch, Optional<ActorRef<SessionEvent>> releasedBy)
+  record Grown(ReplicaLocationList layout, int truncateEpoch, boolean releases)
       implements FileStateChange<ReplicaLocationList> {
     @Override
     public VolumeCommand toCommand(long inode, ActorRef<Result<ReplicaLocationList>> replyTo) {
-      return new VolumeCommand.SetLayout(inode, layout, truncateEpoch, releasedBy, replyTo);
+      return new VolumeCommand.SetLayout(inode, layout, truncateEpoch, releases, replyTo);
     }
   }
 

@@ -15,24 +15,24 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.SpanPlanner;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * The steps that extend a file's layout. The Volume names the limits; the stores report their free
- * space, because a fast writer outruns the cluster view; the {@link SpanPlanner} plans; new parts
- * learn the truncate epoch; and the File persists the layout if the limits still hold.
+ * space, because a fast writer outruns the cluster view; the {@link SpanPlanner} plans; the parts
+ * that lose objects get a {@link LayoutFence}; new parts learn the truncate epoch; and the File
+ * persists the layout if the limits still hold.
  */
 record LayoutGrower(TruncateCoordinator file, Stores stores) {
   /** A slower store gets no part of the span. */
@@ -54,7 +54,8 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
         || Math.max(c.writtenBytes(), c.wantedBytes()) > Attributes.MAX_SIZE_BYTES) {
       return failed(Errno.EFBIG);
     }
-    Request request = new Request(c.writtenBytes(), c.wantedBytes(), c.releasedBy(), redundancy);
+    Request request =
+        new Request(c.writtenBytes(), c.wantedBytes(), c.releases(), c.repeatsWrite(), redundancy);
     return growIf(request, limits -> layoutOf(limits).version() == c.layoutVersion());
   }
 
@@ -73,14 +74,15 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
             || c.sizeBytes() > Attributes.MAX_SIZE_BYTES
         ? done()
         : growIf(
-            new Request(written, c.sizeBytes(), Optional.empty(), state.migration()),
+            new Request(written, c.sizeBytes(), false, false, state.migration()),
             limits -> limits.maySpread() && limits.fixedBytes() < c.sizeBytes());
   }
 
   private record Request(
       long writtenBytes,
       long wantedBytes,
-      Optional<ActorRef<SessionEvent>> releasedBy,
+      boolean releases,
+      boolean repeatsWrite,
       OptionalInt redundancy) {}
 
   private static ReplicaLocationList layoutOf(LayoutGrowthLimits limits) {
@@ -91,14 +93,17 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
       Request request, Predicate<LayoutGrowthLimits> isNeeded) {
     return then(
         file.<LayoutGrowthLimits>askVolume(
-            r -> new VolumeCommand.GetGrowthLimits(file.file().inode(), request.releasedBy(), r)),
+            r -> new VolumeCommand.GetGrowthLimits(file.file().inode(), request.releases(), r)),
         limits ->
             !isNeeded.test(limits)
                 ? ok(layoutOf(limits))
                 // A part that lags behind would accept writes to a range that moves elsewhere.
                 : then(
                     file.finishIfPending(Result.ok(limits.file())),
-                    _ -> probe(request, limits).thenCompose(s -> extend(request, limits, s))));
+                    _ ->
+                        probe(request, limits)
+                            .thenCompose(probed -> planAndFence(request, limits, probed))
+                            .thenCompose(after -> store(request, limits, after))));
   }
 
   private CompletionStage<List<SpanPlanner.Store>> probe(
@@ -127,18 +132,67 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
                     : Stream.empty());
   }
 
-  private CompletionStage<Result<ReplicaLocationList>> extend(
+  private CompletionStage<ReplicaLocationList> planAndFence(
       Request request, LayoutGrowthLimits limits, List<SpanPlanner.Store> probed) {
     ReplicaLocationList before = layoutOf(limits);
-    Attributes a = limits.file().attributes();
-    long written = Math.max(request.writtenBytes(), a.sizeBytes());
+    long written = Math.max(request.writtenBytes(), limits.file().attributes().sizeBytes());
     long fixed = Math.max(written, limits.fixedBytes());
-    // A refused release needs only a new version, which ends its client's doubt.
-    ReplicaLocationList after =
-        request.wantedBytes() <= before.placedBytes() && fixed >= before.placedBytes()
-            ? ReplicaLocationList.ofSpans(
-                before.version() + 1, before.striping(), before.osds(), before.allSpans())
-            : new SpanPlanner(before, probed).plan(written, fixed, request.wantedBytes());
+    long wanted = request.wantedBytes();
+    ReplicaLocationList after = plan(before, probed, written, fixed, wanted);
+    // Only a client before release 0.4 writes beyond the end of a layout, and never of a spread
+    // one.
+    if (!after.isSpread() || (before.isSpread() && fixed >= before.placedBytes())) {
+      return completedFuture(after);
+    }
+    return fence(before, fixed, request.repeatsWrite() ? wanted : 0)
+        .handle(
+            (fenced, failure) ->
+                failure == null
+                    ? plan(before, probed, written, fenced, wanted)
+                    : plan(
+                        before, List.of(), written, Math.max(fixed, before.placedBytes()), wanted));
+  }
+
+  /** Always returns a new version, because clients need one to pass the fences. */
+  private static ReplicaLocationList plan(
+      ReplicaLocationList before,
+      List<SpanPlanner.Store> stores,
+      long written,
+      long fixed,
+      long wanted) {
+    return wanted <= before.placedBytes() && fixed >= before.placedBytes()
+        ? ReplicaLocationList.ofSpans(
+            before.version() + 1, before.striping(), before.osds(), before.allSpans())
+        : new SpanPlanner(before, stores).plan(written, fixed, wanted);
+  }
+
+  /**
+   * Returns an offset beyond which no part has data or accepts writes with this layout. Completes
+   * exceptionally unless all parts confirm that.
+   */
+  private CompletionStage<Long> fence(
+      ReplicaLocationList layout, long fromBytes, long ignoredBytes) {
+    int objectBytes = layout.striping().objectSizeBytes();
+    LayoutFence fence = new LayoutFence(layout.version() + 1, Math.ceilDiv(fromBytes, objectBytes));
+    long ignoredEnd = PackedFileOffsetCodec.ofOffset(ignoredBytes, objectBytes);
+    CompletionStage<Long> first = completedFuture(fence.fromObject());
+    for (OsdId part : layout.osdsFrom(fence.fromObject())) {
+      CompletionStage<Result<Long>> reply =
+          file.peers()
+              .askReplica(
+                  part,
+                  file.file(),
+                  r -> new ReplicaCommand.Fence(fence, ignoredEnd, r),
+                  file.timeout());
+      first = first.thenCombine(reply.thenApply(Result::orThrow), Math::max);
+    }
+    return first.thenApply(object -> Math.multiplyExact(object, objectBytes));
+  }
+
+  private CompletionStage<Result<ReplicaLocationList>> store(
+      Request request, LayoutGrowthLimits limits, ReplicaLocationList after) {
+    ReplicaLocationList before = layoutOf(limits);
+    Attributes a = limits.file().attributes();
     return then(
         allOf(
             after.osds().stream()
@@ -147,8 +201,7 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
                 .toList()),
         _ ->
             file.peers()
-                .persist(
-                    new FileStateChange.Grown(after, a.truncateEpoch(), request.releasedBy())));
+                .persist(new FileStateChange.Grown(after, a.truncateEpoch(), request.releases())));
   }
 
   /** Discards nothing if the part exists after all, because it then has this epoch. */

@@ -3,23 +3,19 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
-import io.troupe.actors.session.ClientStatus;
-import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.FileSizeLocationUpdater;
 import io.troupe.mrc.namespace.NamespaceReader;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Keeps the growth of layouts from changing the place of any object that a client or a snapshot
- * relies on. A client before release 0.4 takes the first span for endless, so no file gets a second
- * one while such a client is connected.
+ * Keeps the growth of layouts from changing the place of any object within the size of a file or of
+ * its snapshots. A client before release 0.4 takes the first span for endless, so no file gets a
+ * second one while such a client is connected.
  */
 final class LayoutGrowthGuard {
   /** Clients renew their sessions and report their sizes every few seconds. */
@@ -31,7 +27,6 @@ final class LayoutGrowthGuard {
   private final LongSupplier nanos;
   private final BooleanSupplier isEnabled;
   private long olderClientUntilNanos;
-  private long noReleaseUntilNanos;
 
   LayoutGrowthGuard(
       NamespaceReader namespace,
@@ -45,12 +40,6 @@ final class LayoutGrowthGuard {
     this.nanos = nanos;
     this.isEnabled = isEnabled;
     this.olderClientUntilNanos = nanos.getAsLong();
-    this.noReleaseUntilNanos = olderClientUntilNanos;
-  }
-
-  /** An evicted client relies on its opens until it has noticed the eviction. */
-  void clientEvicted() {
-    noReleaseUntilNanos = nanos.getAsLong() + ClientStatus.EVICTION_NOTICE.toNanos();
   }
 
   /** Notes a client's request. Until all nodes are upgraded, every client acts as an older one. */
@@ -61,11 +50,10 @@ final class LayoutGrowthGuard {
   }
 
   Result<LayoutGrowthLimits> limits(VolumeCommand.GetGrowthLimits c) {
-    return limits(namespace.describe(c.inode()), c.releasedBy());
+    return limits(namespace.describe(c.inode()), c.releases());
   }
 
-  private Result<LayoutGrowthLimits> limits(
-      Result<AttributesAndLayout> found, Optional<ActorRef<SessionEvent>> releasedBy) {
+  private Result<LayoutGrowthLimits> limits(Result<AttributesAndLayout> found, boolean releases) {
     if (found instanceof Result.Failed<AttributesAndLayout> f) {
       return f.as();
     }
@@ -84,11 +72,7 @@ final class LayoutGrowthGuard {
     boolean maySpread =
         layout.isSpread()
             || (nanos.getAsLong() - olderClientUntilNanos >= 0 && opens.allKnowSpans(inode));
-    boolean isReleased =
-        maySpread
-            && releasedBy.isPresent()
-            && nanos.getAsLong() - noReleaseUntilNanos >= 0
-            && opens.isOpenOnlyBy(inode, releasedBy);
+    boolean isReleased = maySpread && releases;
     long used = Math.max(file.attributes().sizeBytes(), namespace.largestSize(inode));
     return Result.ok(
         new LayoutGrowthLimits(
@@ -104,7 +88,7 @@ final class LayoutGrowthGuard {
 
   private Result<ReplicaLocationList> store(
       FileSizeLocationUpdater records, VolumeCommand.SetLayout c) {
-    Result<LayoutGrowthLimits> found = limits(records.describe(c.inode()), c.releasedBy());
+    Result<LayoutGrowthLimits> found = limits(records.describe(c.inode()), c.releases());
     if (found instanceof Result.Failed<LayoutGrowthLimits> f) {
       return f.as();
     }

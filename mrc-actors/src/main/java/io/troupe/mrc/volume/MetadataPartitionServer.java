@@ -569,7 +569,6 @@ final class MetadataPartitionServer {
 
   private void evict(VolumeCommand.EvictClient c) {
     clients.evict(partition, c.id());
-    layouts.clientEvicted();
     delegationHandler.saveRecords();
     delegationHandler.scheduleTick();
     change(QueuedMetadataChange.sync(c.replyTo()::tell));

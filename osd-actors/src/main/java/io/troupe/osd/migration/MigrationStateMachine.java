@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.time.Backoff;
@@ -100,6 +101,9 @@ public final class MigrationStateMachine {
 
     /** Returns the OSDs that had the data before this one, most recent first. */
     List<MigrationSourceOsd> formerOsds();
+
+    /** The fences follow the data, which may return to an OSD that an outdated layout names. */
+    List<LayoutFence> fences();
 
     /** Resumes the pending deletion of the file, or fails it. */
     void mayDelete(Optional<Result.Failed<Long>> failure);
@@ -615,7 +619,8 @@ public final class MigrationStateMachine {
             effects.truncateEpoch(),
             effects.appendReservations(),
             migrated.last(),
-            effects.formerOsds()));
+            effects.formerOsds(),
+            effects.fences()));
   }
 
   private void notifyMrc() {

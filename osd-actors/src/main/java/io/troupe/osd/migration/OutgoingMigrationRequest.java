@@ -3,6 +3,7 @@ package io.troupe.osd.migration;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.osd.store.FileDataHandle;
@@ -47,7 +48,8 @@ public sealed interface OutgoingMigrationRequest {
       int truncateEpoch,
       AppendOffsetAllocator.Places places,
       DataSyncReply last,
-      List<MigrationSourceOsd> former)
+      List<MigrationSourceOsd> former,
+      List<LayoutFence> fences)
       implements OutgoingMigrationRequest {
     /** Returns the OSDs that had the data before the target, most recent first. */
     public List<MigrationSourceOsd> formerOsdsIncluding(OsdId osd) {

@@ -345,7 +345,8 @@ public final class MigrationClient {
                       q.truncateEpoch(),
                       q.places(),
                       q.formerOsdsIncluding(localOsd),
-                      r),
+                      r,
+                      q.fences()),
               MigrationClient::done);
       case OutgoingMigrationRequest.Discard q ->
           isDecommissioned(q.to())
@@ -446,6 +447,8 @@ public final class MigrationClient {
           ReplicaRequest.ReceiveVersions _,
           ReplicaRequest.FindSnapshotExtents _,
           ReplicaRequest.RuleOutTruncate _,
+          ReplicaRequest.Fence _,
+          ReplicaRequest.CommitFence _,
           ReplicaRequest.GetSyncedEnd _ ->
           throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
       case ReplicaRequest.Delete d ->

@@ -3,6 +3,7 @@ package io.troupe.osd.replica;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.stream.AppendOffsetAllocator;
@@ -239,6 +240,7 @@ final class PerFileRequestScheduler {
       case ReplicaRequest.PrepareTarget r -> mayCommitExclusively() && !objects.needsPurge();
       case ReplicaRequest.TakeOwnership k -> mayCommitExclusively();
       case ReplicaRequest.Discard d -> mayCommitExclusively();
+      case ReplicaRequest.Fence _, ReplicaRequest.CommitFence _ -> mayCommitExclusively();
       case ReplicaRequest.Move m -> true;
       case ReplicaRequest.Sync s -> true;
       case ReplicaRequest.SyncOfFormerOsd s -> true;
@@ -351,6 +353,8 @@ final class PerFileRequestScheduler {
         m.to().filter(to -> !objects.isDeleted()).ifPresent(replicaMigrationHandler.core()::move);
         m.answer().accept(replicaMigrationHandler.status());
       }
+      case ReplicaRequest.Fence f -> fence(f);
+      case ReplicaRequest.CommitFence c -> fence(c.request());
       case ReplicaRequest.PrepareTarget r -> receive(r);
       case ReplicaRequest.TakeOwnership k
           when replicaMigrationHandler.isCopyOf(k.number(), ReplicaMigrationHandler.sender(k)) ->
@@ -383,6 +387,21 @@ final class PerFileRequestScheduler {
         new ObjectRequestWithPayload(task.request(), task.payload(), reply),
         replicaCommitScheduler.isFull());
     reply.sync().ifPresent(replicaCommitScheduler::sync);
+  }
+
+  private void fence(ReplicaRequest.Fence request) {
+    if (objects.isDeleted() || isMigrated() || replicaMigrationHandler.isReceiving()) {
+      request.refuse(Errno.ESTALE, "this OSD does not own the file's data");
+      return;
+    }
+    try {
+      long from = objects.content().unusedFrom(request.fence().fromObject(), request.ignoredEnd());
+      replicaCommitScheduler.beginExclusive(
+          new ReplicaRequest.CommitFence(request, from),
+          () -> objects.commitFence(new LayoutFence(request.fence().layoutVersion(), from)));
+    } catch (ObjectStoreException e) {
+      request.refuse(e.errno(), e.detail());
+    }
   }
 
   private void forward(ReplicaRequest request) {
@@ -439,8 +458,10 @@ final class PerFileRequestScheduler {
     replicaCommitScheduler.beginExclusive(
         k,
         () ->
-            objects.commitMigrationState(
-                new MigrationState.Local(k.number()), replicaMigrationHandler.former(k)));
+            objects.commitOwnership(
+                new MigrationState.Local(k.number()),
+                replicaMigrationHandler.former(k),
+                k.fences()));
   }
 
   private void refuseDeleted(ReplicaRequest request) {

@@ -148,6 +148,7 @@ final class ReplicaCommandHandler {
           core.submit(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
       case ReplicaCommand.Truncate t -> core.submit(ReplicaRequest.Truncate.of(t));
       case ReplicaCommand.RuleOutTruncate r -> core.submit(ReplicaRequest.RuleOutTruncate.of(r));
+      case ReplicaCommand.Fence f -> core.submit(ReplicaRequest.Fence.of(f));
       case ReplicaCommand.Snapshots s ->
           disk.execute(() -> objects.versions().ofStore().execute(s.request()));
       case ReplicaCommand.GetFreeSpace g -> disk.execute(() -> g.replyTo().tell(freeBytes()));
@@ -185,7 +186,12 @@ final class ReplicaCommandHandler {
       case ReplicaCommand.Keep k ->
           core.submit(
               new ReplicaRequest.TakeOwnership(
-                  k.number(), k.truncateEpoch(), k.places(), k.former(), k.replyTo()::tell));
+                  k.number(),
+                  k.truncateEpoch(),
+                  k.places(),
+                  k.former(),
+                  k.fences(),
+                  k.replyTo()::tell));
       case ReplicaCommand.SyncOf s ->
           core.submit(new ReplicaRequest.SyncOfFormerOsd(s.former(), s.replyTo()::tell));
       case ReplicaCommand.GetSyncedEnd g ->

@@ -341,6 +341,7 @@ public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, Re
       case ReplicaCommand.Snapshots s -> s.request().refuse(errno, detail);
       case ReplicaCommand.TrimVersions t -> t.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.GetStripeHealth g -> g.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.Fence f -> f.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.GetFreeSpace g -> g.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.GetShardSpace g -> g.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Coding c -> c.replyTo().tell(Result.failed(errno, detail));

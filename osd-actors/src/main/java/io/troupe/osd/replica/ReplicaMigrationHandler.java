@@ -7,6 +7,7 @@ import io.troupe.actors.id.BootId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectRequest;
@@ -414,5 +415,10 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
   @Override
   public List<MigrationSourceOsd> formerOsds() {
     return objects.formerOsds();
+  }
+
+  @Override
+  public List<LayoutFence> fences() {
+    return objects.fences();
   }
 }

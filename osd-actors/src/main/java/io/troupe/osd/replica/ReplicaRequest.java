@@ -7,6 +7,7 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.FileMigrationProgress;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
@@ -121,6 +122,7 @@ sealed interface ReplicaRequest {
       int truncateEpoch,
       AppendOffsetAllocator.Places places,
       List<MigrationSourceOsd> former,
+      List<LayoutFence> fences,
       Consumer<Result<Done>> answer)
       implements WithResult<Done> {}
 
@@ -143,4 +145,20 @@ sealed interface ReplicaRequest {
   /** See {@link io.troupe.actors.replica.ReplicaCommand.FindExtents}. */
   record FindExtents(long fromObject, Consumer<Result<ReplicaExtents>> answer)
       implements WithResult<ReplicaExtents> {}
+
+  /** See {@link io.troupe.actors.replica.ReplicaCommand.Fence}. */
+  record Fence(LayoutFence fence, long ignoredEnd, Consumer<Result<Long>> answer)
+      implements WithResult<Long> {
+    static Fence of(ReplicaCommand.Fence c) {
+      return new Fence(c.fence(), c.ignoredEnd(), c.replyTo()::tell);
+    }
+  }
+
+  /** The commit of a {@link Fence}. If it is requeued, its first object is determined again. */
+  record CommitFence(Fence request, long fromObject) implements WithResult<Done> {
+    @Override
+    public Consumer<Result<Done>> answer() {
+      return result -> request.answer().accept(result.map(_ -> fromObject));
+    }
+  }
 }

@@ -2,6 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.stream.ObjectIoResult;
@@ -22,6 +23,10 @@ import java.util.Set;
  * AppendOffsetAllocator}.
  */
 final class ReplicaWriteHandler {
+  /** The decision about a replay that has nothing left to write. */
+  private static final Optional<WriteSequenceTracker.ReplayDecision> SUPERSEDED =
+      Optional.of(new WriteSequenceTracker.ReplayDecision.Missing(List.of()));
+
   private final FileDataHandle objects;
   private final ReplicaMigrationHandler replicaMigrationHandler;
   private final WriteSequenceTracker writeSequenceTracker;
@@ -76,6 +81,10 @@ final class ReplicaWriteHandler {
                   + r.truncateEpoch());
       return;
     }
+    if (isFenced(r) && !replayDecision.equals(SUPERSEDED)) {
+      task.responder().failed(Errno.EAGAIN, LayoutFence.REJECTION);
+      return;
+    }
     if (isFull) {
       task.responder().failed(Errno.ENOSPC, "no space for the object index");
       return;
@@ -99,6 +108,15 @@ final class ReplicaWriteHandler {
     } catch (ObjectStoreException e) {
       task.responder().failed(e.errno(), e.detail());
     }
+  }
+
+  private boolean isFenced(ObjectRequest write) {
+    for (LayoutFence fence : objects.fences()) {
+      if (fence.rejects(write)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void acknowledge(ObjectRequestWithPayload task, long sequence) {

@@ -252,6 +252,7 @@ final class SegmentReplicaEntity {
           ReplicaCommand.FindSnapshotExtents _,
           ReplicaCommand.RuleOutTruncate _,
           ReplicaCommand.GetFreeSpace _,
+          ReplicaCommand.Fence _,
           ReplicaCommand.GetStripeHealth _,
           ReplicaCommand.Coding _ ->
           refuse(command);

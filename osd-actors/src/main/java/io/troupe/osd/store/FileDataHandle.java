@@ -3,6 +3,7 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
@@ -56,7 +57,7 @@ public final class FileDataHandle {
 
     record Purge(PurgeProgress purgeProgress) implements Commit {}
 
-    record UpdateMigrationState(OsdFileLifecycleRecord after) implements Commit {}
+    record UpdateOwnership(OsdFileLifecycleRecord after) implements Commit {}
 
     /**
      * Replaces a truncate or purge that a full disk has no room for; see {@link
@@ -218,6 +219,10 @@ public final class FileDataHandle {
    */
   public boolean isDeleted() {
     return record.isDeleted();
+  }
+
+  public List<LayoutFence> fences() {
+    return record.fences();
   }
 
   public MigrationState migrationState() {
@@ -502,7 +507,7 @@ public final class FileDataHandle {
       case Commit.Versions(BlockExtentList freed) -> freed.forEach(add);
       case Commit.Truncate(PurgeProgress step, _) -> step.freed().forEach(add);
       case Commit.Purge(PurgeProgress step) -> step.freed().forEach(add);
-      case Commit.Sync _, Commit.NoOp _, Commit.PreserveAhead _, Commit.UpdateMigrationState _ -> {}
+      case Commit.Sync _, Commit.NoOp _, Commit.PreserveAhead _, Commit.UpdateOwnership _ -> {}
     }
     return segments;
   }
@@ -739,15 +744,22 @@ public final class FileDataHandle {
 
   /** Starts a synced commit of the migration state, which leaves the data unchanged. */
   public CompletionStage<Void> commitMigrationState(MigrationState next) {
-    return commitMigrationState(next, record.formerOsds());
+    return commitOwnership(next, formerOsds(), fences());
   }
 
-  /** Commits the migration state with at most {@link #MAX_FORMER_OSDS} former owners. */
-  public CompletionStage<Void> commitMigrationState(
-      MigrationState next, List<MigrationSourceOsd> formerOsds) {
+  /** Starts a synced commit of a further fence. */
+  public CompletionStage<Void> commitFence(LayoutFence fence) {
+    return commitOwnership(migrationState(), formerOsds(), fence.addTo(fences()));
+  }
+
+  /**
+   * Commits the migration state, at most {@link #MAX_FORMER_OSDS} former owners, and the fences.
+   */
+  public CompletionStage<Void> commitOwnership(
+      MigrationState next, List<MigrationSourceOsd> formerOsds, List<LayoutFence> fences) {
     requireNoCommit();
-    OsdFileLifecycleRecord after = record.withMigrationState(next, formerOsds);
-    inFlight = new Commit.UpdateMigrationState(after);
+    OsdFileLifecycleRecord after = record.withMigrationState(next, formerOsds).withFences(fences);
+    inFlight = new Commit.UpdateOwnership(after);
     PerFileObjectIndexUpdate change =
         PerFileObjectIndexUpdate.of(file, Optional.empty()).with(record, after);
     return submit(Set.of(), change, true, Durability.SYNC);
@@ -831,8 +843,11 @@ public final class FileDataHandle {
           record = record.purged();
         }
       }
-      case Commit.UpdateMigrationState(OsdFileLifecycleRecord after) ->
-          record = record.withMigrationState(after.migrationState(), after.formerOsds());
+      case Commit.UpdateOwnership(OsdFileLifecycleRecord after) ->
+          record =
+              record
+                  .withMigrationState(after.migrationState(), after.formerOsds())
+                  .withFences(after.fences());
     }
     versionCommit = null;
     unpinIfClean();
@@ -873,7 +888,7 @@ public final class FileDataHandle {
       case Commit.Versions v -> {}
       case Commit.PreserveAhead p -> {}
       case Commit.Truncate c -> {}
-      case Commit.UpdateMigrationState r -> {}
+      case Commit.UpdateOwnership r -> {}
       case Commit.Sync s -> unsaved();
       case Commit.Purge c -> unsaved();
     }

@@ -2,16 +2,18 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
- * A file's record in the object index. A file that was never truncated, deleted or migrated has
- * none.
+ * A file's record in the object index. A file that was never truncated, fenced, deleted or migrated
+ * has none.
  *
  * <pre>
  * | format 1 (u8) | truncate epoch (i32) |
@@ -28,6 +30,11 @@ import java.util.UUID;
  * </pre>
  *
  * <p>Formats 10 to 17 are 2 to 9 with the number of a snapshot (i32) before the count of truncates.
+ * Formats 18 to 33, since data format 6, are 2 to 17 followed by:
+ *
+ * <pre>
+ * | fences (u8) | each: layout version (i32) | first object (i64) |
+ * </pre>
  *
  * @param deletedAt the time of the deletion; a deleted file accepts no writes
  * @param intactFrom from this object on the index is complete, despite any {@linkplain
@@ -47,7 +54,8 @@ record OsdFileLifecycleRecord(
     boolean missesTruncates,
     boolean mayMissTruncates,
     MigrationState migrationState,
-    List<MigrationSourceOsd> formerOsds) {
+    List<MigrationSourceOsd> formerOsds,
+    List<LayoutFence> fences) {
   /** A client may still have unsynced writes from several migrations ago. */
   static final int MAX_FORMER_OSDS = 8;
 
@@ -60,6 +68,7 @@ record OsdFileLifecycleRecord(
           false,
           false,
           MigrationState.Local.NEVER_MIGRATED,
+          List.of(),
           List.of());
 
   private static final byte FORMAT = 1;
@@ -71,10 +80,12 @@ record OsdFileLifecycleRecord(
   private static final int WITH_MIGRATION_STATE = 2;
   private static final int MAY_MISS = 4;
   private static final int WITH_SNAPSHOT = 8;
+  private static final int WITH_FENCES = 16;
 
   private static final long NONE = -1;
   private static final int TRUNCATE_BYTES = 12;
   private static final int FORMER_BYTES = 32;
+  private static final int FENCE_BYTES = 12;
 
   /** Adds a truncate. Its epoch is the newest, so no later truncate can be missing. */
   OsdFileLifecycleRecord truncated(int epoch, long fromObject, int lastSnapshot) {
@@ -86,7 +97,8 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         false,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   /** Marks the file as deleted, and keeps the time of an earlier deletion. */
@@ -99,6 +111,7 @@ record OsdFileLifecycleRecord(
         false,
         false,
         new MigrationState.Local(migrationState.number()),
+        List.of(),
         List.of());
   }
 
@@ -112,7 +125,8 @@ record OsdFileLifecycleRecord(
         false,
         false,
         where,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   /** Returns the record of a migration's target that has no data yet. */
@@ -125,6 +139,7 @@ record OsdFileLifecycleRecord(
         false,
         false,
         from,
+        List.of(),
         List.of());
   }
 
@@ -137,7 +152,21 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         mayMissTruncates,
         where,
-        List.copyOf(before));
+        List.copyOf(before),
+        fences);
+  }
+
+  OsdFileLifecycleRecord withFences(List<LayoutFence> all) {
+    return new OsdFileLifecycleRecord(
+        truncateEpoch,
+        pendingTruncates,
+        deletedAt,
+        intactFrom,
+        missesTruncates,
+        mayMissTruncates,
+        migrationState,
+        formerOsds,
+        all);
   }
 
   /** Returns the record of a deleted file that has only a compacted tombstone. */
@@ -155,7 +184,8 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         mayMissTruncates,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   OsdFileLifecycleRecord withDeletionTime(long second) {
@@ -167,7 +197,8 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         mayMissTruncates,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   OsdFileLifecycleRecord intactFrom(long object) {
@@ -179,7 +210,8 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         mayMissTruncates,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   OsdFileLifecycleRecord withoutIntactFrom() {
@@ -191,7 +223,8 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         mayMissTruncates,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   OsdFileLifecycleRecord missingTruncates() {
@@ -203,7 +236,8 @@ record OsdFileLifecycleRecord(
         true,
         mayMissTruncates,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   /** Records whether the index may have lost truncates. */
@@ -216,7 +250,8 @@ record OsdFileLifecycleRecord(
         missesTruncates,
         may,
         migrationState,
-        formerOsds);
+        formerOsds,
+        fences);
   }
 
   /**
@@ -256,7 +291,8 @@ record OsdFileLifecycleRecord(
         && intactFrom.isEmpty()
         && !missesTruncates
         && !mayMissTruncates
-        && !hasMigrationState) {
+        && !hasMigrationState
+        && fences.isEmpty()) {
       return ByteBuffer.allocate(5).put(FORMAT).putInt(truncateEpoch).array();
     }
     int snapshot = pendingTruncates.snapshot();
@@ -264,6 +300,7 @@ record OsdFileLifecycleRecord(
         ByteBuffer.allocate(
                 22
                     + (snapshot == 0 ? 0 : Integer.BYTES)
+                    + (fences.isEmpty() ? 0 : 1 + fences.size() * FENCE_BYTES)
                     + pendingTruncates.pending().size() * TRUNCATE_BYTES
                     + (hasMigrationState
                         ? MigrationState.BYTES + 1 + formerOsds.size() * FORMER_BYTES
@@ -274,7 +311,8 @@ record OsdFileLifecycleRecord(
                         + (missesTruncates ? MISSES : 0)
                         + (hasMigrationState ? WITH_MIGRATION_STATE : 0)
                         + (mayMissTruncates ? MAY_MISS : 0)
-                        + (snapshot == 0 ? 0 : WITH_SNAPSHOT)))
+                        + (snapshot == 0 ? 0 : WITH_SNAPSHOT)
+                        + (fences.isEmpty() ? 0 : WITH_FENCES)))
             .putInt(truncateEpoch)
             .putLong(deletedAt.orElse(NONE))
             .putLong(intactFrom.orElse(NONE));
@@ -287,6 +325,10 @@ record OsdFileLifecycleRecord(
       migrationState.encode(out);
       out.put((byte) formerOsds.size());
       formerOsds.forEach(f -> encode(f, out));
+    }
+    if (!fences.isEmpty()) {
+      out.put((byte) fences.size());
+      fences.forEach(f -> out.putInt(f.layoutVersion()).putLong(f.fromObject()));
     }
     return out.array();
   }
@@ -304,10 +346,17 @@ record OsdFileLifecycleRecord(
           false,
           false,
           MigrationState.Local.NEVER_MIGRATED,
+          List.of(),
           List.of());
     }
     if (format < LONG_FORMAT
-        || format > LONG_FORMAT + MISSES + WITH_MIGRATION_STATE + MAY_MISS + WITH_SNAPSHOT) {
+        || format
+            > LONG_FORMAT
+                + MISSES
+                + WITH_MIGRATION_STATE
+                + MAY_MISS
+                + WITH_SNAPSHOT
+                + WITH_FENCES) {
       throw new IllegalStateException("file record has unsupported format " + format);
     }
     OptionalLong deletedAt = known(in.getLong());
@@ -328,7 +377,12 @@ record OsdFileLifecycleRecord(
         (more & MISSES) != 0,
         (more & MAY_MISS) != 0,
         hasMigrationState ? MigrationState.decode(in) : MigrationState.Local.NEVER_MIGRATED,
-        hasMigrationState ? formerOsds(in) : List.of());
+        hasMigrationState ? formerOsds(in) : List.of(),
+        (more & WITH_FENCES) == 0
+            ? List.of()
+            : Stream.generate(() -> new LayoutFence(in.getInt(), in.getLong()))
+                .limit(in.get())
+                .toList());
   }
 
   private static void encode(MigrationSourceOsd f, ByteBuffer out) {

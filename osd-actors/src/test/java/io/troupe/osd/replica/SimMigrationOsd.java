@@ -161,7 +161,12 @@ final class SimMigrationOsd {
               false, result -> answer.accept(result.map(DataSyncReply::incarnation)));
       case OutgoingMigrationRequest.TakeOwnership q ->
           new ReplicaRequest.TakeOwnership(
-              q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(id), done);
+              q.number(),
+              q.truncateEpoch(),
+              q.places(),
+              q.formerOsdsIncluding(id),
+              q.fences(),
+              done);
       case OutgoingMigrationRequest.Discard q ->
           new ReplicaRequest.Discard(q.number(), Optional.of(id), done);
       case OutgoingMigrationRequest.Delete _ -> new ReplicaRequest.Delete(done);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.MigrationSourceOsd;
 import java.util.HexFormat;
 import java.util.List;
@@ -54,7 +55,11 @@ final class OsdFileLifecycleRecordTest {
                         List.of(
                             new MigrationSourceOsd(OsdId.ofSet(8), new DataSyncReply(1, -2, false)),
                             new MigrationSourceOsd(
-                                OsdId.ofSet(9), new DataSyncReply(3, 4, false))))));
+                                OsdId.ofSet(9), new DataSyncReply(3, 4, false))))))
+        .flatMap(
+            r ->
+                Stream.of(
+                    r, r.withFences(List.of(new LayoutFence(2, 7), new LayoutFence(5, 1L << 33)))));
   }
 
   @ParameterizedTest
@@ -66,7 +71,7 @@ final class OsdFileLifecycleRecordTest {
   @Test
   void theRecordsCoverEveryFormat() {
     assertThat(records().map(r -> (int) r.encode()[0]).distinct().sorted())
-        .isEqualTo(IntStream.rangeClosed(1, 17).boxed().toList());
+        .isEqualTo(IntStream.rangeClosed(1, 33).boxed().toList());
   }
 
   /** Older releases must be able to read the records of files that never migrated. */

@@ -2,26 +2,30 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
-import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.ErasureCode;
-import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.LayoutFence;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.session.ClientStatus;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.snapshot.SnapshotInfo;
+import io.troupe.actors.stream.ObjectExtent;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.VolumeCommandFixtures;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.mrc.volume.SimMrc;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SeededSimulationRunner;
+import io.troupe.transport.ObjectResponder;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
@@ -30,6 +34,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -130,13 +135,15 @@ final class GrowingLayoutSimTest {
   }
 
   @Test
-  void objectsKeepTheirPlacesForAnotherOpener() throws IOException {
-    Run run = new Run();
-    run.write(run.file, 0, 40, 1).orThrow();
-    run.truncate(10L * OBJECT);
-    run.sim.open(run.sim.second);
+  void aWriterLeavesAFullOsdWhileAnotherClientFollowsTheFile() throws IOException {
+    Run run = withUnwrittenSpans();
+    ScriptedClusterSim.File reader = run.sim.open(run.sim.second);
+    run.fillOsdOf(10);
 
-    run.assertKeepsPlacesOnAFullOsd();
+    run.write(run.file, 10, 10, 2).orThrow();
+    run.sim.call(reader.mount, fs -> fs.getAttributes(run.sim.inode)).orThrow();
+
+    assertThat(run.read(reader, 10, 10)).containsOnly(2);
   }
 
   @Test
@@ -210,58 +217,121 @@ final class GrowingLayoutSimTest {
     assertThat(run.read(run.file, 0, 20)).containsOnly(1);
   }
 
-  private static Run forgottenOpenWroteToAReleasedRange() throws IOException {
+  /** Returns a file of 10 objects whose layout places at least 40. */
+  private static Run withUnwrittenSpans() throws IOException {
     Run run = new Run();
     run.write(run.file, 0, 40, 1).orThrow();
     run.truncate(10L * OBJECT);
-    run.sim.pass(5);
-    run.sim.cluster.mrc.rewriteRequests(
-        c ->
-            c instanceof VolumeCommand.RenewSession
-                    || c instanceof VolumeCommand.Once(_, VolumeCommand.ReportSize _)
-                ? new VolumeCommand.Describe(FileId.ROOT_INODE, SimActorRefs.to(_ -> {}))
-                : c);
-    MemorySegment data = MemorySegment.ofArray(new byte[10 * OBJECT]);
-    run.sim
-        .call(run.file.mount, fs -> fs.write(run.file.handle, 10L * OBJECT, data, false))
-        .orThrow();
-    run.evictAll();
-    ReplicaLocationList before = run.layout();
-    assertThat(run.release().spans()).as("during the notice").isEqualTo(before.spans());
-    run.sim.pass(6);
-    run.fillOsdOf(10);
-    assertThat(run.release().osdOf(10)).isNotEqualTo(before.osdOf(10));
-
-    run.sim.cluster.mrc.rewriteRequests(c -> c);
+    run.sim.pass(5); // a fence may count truncated objects until they are purged
     return run;
   }
 
   @Test
-  void aFileWithMisplacedWritesReplacesNoOther() throws IOException {
-    Run run = forgottenOpenWroteToAReleasedRange();
-    long root = FileId.ROOT_INODE;
-    Name good = Name.of("good");
-    Name draft = Name.of("draft");
+  void unreportedWritesOfAnEvictedClientKeepTheirPlaces() throws IOException {
+    Run run = withUnwrittenSpans();
+    run.drop(
+        c ->
+            c instanceof VolumeCommand.RenewSession
+                || c instanceof VolumeCommand.Once(_, VolumeCommand.ReportSize _));
+    MemorySegment data = MemorySegment.ofArray(new byte[10 * OBJECT]).fill((byte) 2);
     run.sim
-        .call(run.sim.second, fs -> fs.create(root, good, 0644, Caller.ROOT, true, false))
+        .call(run.file.mount, fs -> fs.write(run.file.handle, 10L * OBJECT, data, false))
         .orThrow();
-    run.sim.call(run.sim.second, fs -> fs.link(run.sim.inode, root, draft)).orThrow();
+    run.evictAll();
+    run.sim.pass(6);
 
-    var renamed =
-        run.sim.call(run.file.mount, fs -> fs.rename(root, draft, root, good, RenameMode.REPLACE));
+    run.moveAwayFrom(20);
+    run.drop(_ -> false);
+    run.sim.await(run.file.close()).orThrow();
 
-    assertThat(renamed.toString()).contains("EIO");
+    assertThat(run.read(run.sim.open(run.sim.second), 10, 10)).containsOnly(2);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 10})
-  void fsyncFailsIfAForgottenOpenWroteToAReleasedRange(int secondsSinceReturn) throws IOException {
-    Run run = forgottenOpenWroteToAReleasedRange();
-    run.sim.pass(secondsSinceReturn);
+  @ValueSource(booleans = {false, true})
+  void aWriterWithAnOutdatedLayoutFindsTheNewPlaces(boolean buffers) throws IOException {
+    Run run = withUnwrittenSpans();
+    run.sim.await(run.file.close()).orThrow();
+    ScriptedClusterSim.File stale = run.sim.open(buffers ? run.sim.first : run.file.mount);
+    run.write(stale, 0, 1, 1).orThrow();
 
-    assertThat(run.sim.await(run.file.fsync()).toString()).contains("EIO");
-    run.write(run.file, 10, 10, 3).orThrow();
-    assertThat(run.read(run.sim.open(run.sim.second), 10, 10)).containsOnly(3);
+    run.moveAwayFrom(10);
+    run.write(stale, 10, 10, 2).orThrow();
+
+    assertThat(run.read(run.sim.open(run.sim.second), 10, 10)).containsOnly(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWriterPassesAFenceWhoseLayoutWasNeverStored(boolean buffers) throws IOException {
+    Run run = withUnwrittenSpans();
+    run.sim.await(run.file.close()).orThrow();
+    int version = run.layout().version();
+    for (OsdId part : run.layout().osds()) {
+      run.osd(part)
+          .tell(
+              run.id().inPart(part.part()),
+              new ReplicaCommand.Fence(
+                  new LayoutFence(version + 1, 10), 0, SimActorRefs.to(Result::orThrow)));
+    }
+    run.sim.pass(1);
+    ScriptedClusterSim.File writer = run.sim.open(buffers ? run.sim.first : run.file.mount);
+    run.write(writer, 0, 1, 1).orThrow();
+
+    run.write(writer, 10, 2, 2).orThrow();
+
+    assertThat(run.layout().version()).isGreaterThan(version);
+    assertThat(run.read(run.sim.open(run.sim.second), 10, 2)).containsOnly(2);
+  }
+
+  @Test
+  void anOlderClientStaysFencedAfterAMigrationAndAPowerLoss() throws IOException {
+    Run run = new Run();
+    ReplicaLocationList endless = run.layout();
+    run.write(run.file, 0, 20, 1).orThrow();
+    int column = endless.osds().indexOf(endless.osdOf(1_000));
+    OsdId source = endless.osds().get(column);
+    run.sim.cluster.mrc.askFile(
+        run.id(), new FileCommand.MoveFrom(source, SimActorRefs.to(Result::orThrow)));
+    run.sim.pass(30);
+    OsdId target = run.layout().osds().get(column);
+    run.osd(target).losePower();
+    run.sim.pass(30);
+
+    CompletableFuture<String> reply = new CompletableFuture<>();
+    run.osd(target)
+        .transfer(
+            new ObjectRequest.Write(
+                ObjectTarget.live(run.id().inPart(target.part()), 0, endless.version()),
+                new ObjectExtent(1_000, 0, 1)),
+            MemorySegment.ofArray(new byte[1]),
+            new ObjectResponder() {
+              @Override
+              public boolean begin() {
+                return true;
+              }
+
+              @Override
+              public void ok(MemorySegment data, long incarnation) {
+                reply.complete("written");
+              }
+
+              @Override
+              public void failed(Errno errno, String detail) {
+                reply.complete(detail);
+              }
+            });
+
+    assertThat(target).isNotEqualTo(source);
+    assertThat(run.sim.await(reply)).isEqualTo(LayoutFence.REJECTION);
+  }
+
+  @Test
+  void objectsKeepTheirPlacesIfAPartCannotBeFenced() throws IOException {
+    Run run = withUnwrittenSpans();
+    run.osd(run.layout().osdOf(10)).dropCommands(ReplicaCommand.Fence.class::isInstance);
+
+    run.assertKeepsPlacesOnAFullOsd();
   }
 
   @Test
@@ -322,7 +392,31 @@ final class GrowingLayoutSimTest {
     }
 
     void fillOsdOf(long object) {
-      sim.cluster.runningOsd(layout().osdOf(object).store()).orElseThrow().fill();
+      osd(layout().osdOf(object)).fill();
+    }
+
+    SimOsd osd(OsdId part) {
+      return sim.cluster.runningOsd(part.store()).orElseThrow();
+    }
+
+    FileId id() {
+      return new FileId(SimMrc.PARTITION.volume(), sim.inode);
+    }
+
+    void drop(Predicate<VolumeCommand> requests) {
+      sim.cluster.mrc.rewriteRequests(
+          c ->
+              requests.test(c)
+                  ? new VolumeCommand.Describe(FileId.ROOT_INODE, SimActorRefs.to(_ -> {}))
+                  : c);
+    }
+
+    /** Has another client place an object elsewhere, while its OSD is briefly full. */
+    void moveAwayFrom(long object) {
+      OsdId before = layout().osdOf(object);
+      osd(before).fill();
+      assertThat(release().osdOf(object)).isNotEqualTo(before);
+      osd(before).heal();
     }
 
     void evictAll() {
@@ -340,11 +434,7 @@ final class GrowingLayoutSimTest {
       sim.cluster.mrc.askFile(
           new FileId(SimMrc.PARTITION.volume(), sim.inode),
           new FileCommand.Grow(
-              layout().version(),
-              0,
-              0,
-              Optional.of(SimActorRefs.to(_ -> {})),
-              SimActorRefs.to(reply::complete)));
+              layout().version(), 0, 0, true, false, SimActorRefs.to(reply::complete)));
       return sim.await(reply).orThrow();
     }
 

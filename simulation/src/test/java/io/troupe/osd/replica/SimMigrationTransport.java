@@ -179,7 +179,12 @@ public final class SimMigrationTransport implements MigrationTransport {
               to,
               r ->
                   new ReplicaCommand.Keep(
-                      q.number(), q.truncateEpoch(), q.places(), q.formerOsdsIncluding(self), r),
+                      q.number(),
+                      q.truncateEpoch(),
+                      q.places(),
+                      q.formerOsdsIncluding(self),
+                      r,
+                      q.fences()),
               done);
       case OutgoingMigrationRequest.Discard q ->
           tell(to, r -> new ReplicaCommand.Discard(q.number(), r, Optional.of(self)), done);

@@ -520,7 +520,13 @@ public final class SimOsd {
                   c.number(), c.truncateEpoch(), c.from(), c.newestSnapshot(), c.replyTo()::tell);
           case ReplicaCommand.Keep c ->
               new ReplicaRequest.TakeOwnership(
-                  c.number(), c.truncateEpoch(), c.places(), c.former(), c.replyTo()::tell);
+                  c.number(),
+                  c.truncateEpoch(),
+                  c.places(),
+                  c.former(),
+                  c.fences(),
+                  c.replyTo()::tell);
+          case ReplicaCommand.Fence c -> ReplicaRequest.Fence.of(c);
           case ReplicaCommand.Discard c ->
               new ReplicaRequest.Discard(c.number(), c.from(), c.replyTo()::tell);
           case ReplicaCommand.SyncOf c ->
