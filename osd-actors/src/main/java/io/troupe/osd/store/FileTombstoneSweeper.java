@@ -3,6 +3,8 @@ package io.troupe.osd.store;
 import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.StoreException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -17,12 +19,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Scans the file records at the start, once a day, and after many deletions. It {@linkplain
- * DeletedFileBitmap compacts} tombstones, expires old ones, and finds files with an unfinished
- * purge or migration. Runs in steps on the background thread. Thread-safe.
+ * Scans the file records once a day, and after many deletions. It {@linkplain DeletedFileBitmap
+ * compacts} tombstones, expires old ones, and finds files with an unfinished purge or migration. A
+ * start continues that schedule, and reads only the records with pending work. Runs in steps on the
+ * background thread. Thread-safe.
  */
 final class FileTombstoneSweeper {
   private static final Logger LOG = LoggerFactory.getLogger(FileTombstoneSweeper.class);
+
+  /**
+   * The last sweep of more than one step: {@code | start (i64, s since 1970) | records (i64) |}.
+   */
+  private static final String NOTE = "swept";
+
+  private static final int NOTE_BYTES = 2 * Long.BYTES;
+
   private static final int RECORDS_PER_STEP = 1000;
   private static final long PERIOD_SECONDS = 86_400;
 
@@ -59,6 +70,11 @@ final class FileTombstoneSweeper {
     this.background = background;
   }
 
+  /** Makes the next start sweep, because a repair may have discarded the records' second copies. */
+  static void resetSchedule(SegmentDisk disk) throws IOException {
+    disk.removeNote(NOTE);
+  }
+
   synchronized void addPending(FileId file) {
     if (pendingFiles.size() < MAX_PENDING_FILES) {
       pendingFiles.add(file);
@@ -72,10 +88,7 @@ final class FileTombstoneSweeper {
   synchronized List<FileId> take() {
     if (!isRunning && isDue()) {
       isRunning = true;
-      startedAt = store.now();
-      deletions = 0;
-      seenNow = 0;
-      later(() -> scanFileRecords(new byte[0]));
+      later(startedAt == Long.MIN_VALUE ? this::resume : this::sweep);
     }
     pendingFiles.removeIf(store.openFiles()::isOpen);
     List<FileId> taken = pendingFiles.stream().limit(MAX_CONCURRENT_PURGES).toList();
@@ -95,6 +108,61 @@ final class FileTombstoneSweeper {
 
   private synchronized void countScanned(int records) {
     seenNow += records;
+  }
+
+  private void resume() {
+    try {
+      store
+          .disk()
+          .readNote(NOTE)
+          .filter(note -> note.length == NOTE_BYTES)
+          .map(ByteBuffer::wrap)
+          .ifPresent(this::restore);
+    } catch (IOException e) {
+      LOG.debug("event=last-sweep-unknown cause=\"{}\"", e.getMessage());
+    }
+    if (isDue()) {
+      sweep();
+    } else {
+      scanPendingWork(new byte[0], this::ended);
+    }
+  }
+
+  private synchronized void restore(ByteBuffer note) {
+    long at = note.getLong();
+    // A sweep that a wrong clock has dated far ahead must not postpone all others.
+    if (at < store.now() + PERIOD_SECONDS) {
+      startedAt = at;
+      seenLast = note.getLong();
+      seenNow = seenLast;
+    }
+  }
+
+  private void sweep() {
+    synchronized (this) {
+      startedAt = store.now();
+      deletions = 0;
+      seenNow = 0;
+    }
+    scanFileRecords(new byte[0]);
+  }
+
+  /** A sweep of one step costs less than the syncs of the note. */
+  private synchronized void completed() {
+    if (seenNow >= RECORDS_PER_STEP) {
+      byte[] note = ByteBuffer.allocate(NOTE_BYTES).putLong(startedAt).putLong(seenNow).array();
+
+      later(() -> save(note));
+    }
+    ended();
+  }
+
+  private void save(byte[] note) {
+    try {
+      store.disk().writeNote(NOTE, note);
+    } catch (IOException e) {
+      LOG.debug("event=sweep-not-recorded cause=\"{}\"", e.getMessage());
+    }
   }
 
   /** Scans one batch of file records. */
@@ -128,7 +196,7 @@ final class FileTombstoneSweeper {
             if (more) {
               later(() -> scanFileRecords(rest));
             } else {
-              later(() -> scanPendingWork(new byte[0]));
+              later(() -> scanPendingWork(new byte[0], () -> expireTombstones(new byte[0])));
             }
           });
     } catch (StoreException | ObjectStoreException e) {
@@ -166,7 +234,7 @@ final class FileTombstoneSweeper {
    * Scans one batch of the records' second copies, which remain if a repair has discarded the
    * originals.
    */
-  private void scanPendingWork(byte[] from) {
+  private void scanPendingWork(byte[] from, Runnable then) {
     byte[] next = from;
     int seen = 0;
     try (Cursor copies = store.index().pendingWorkFrom(from)) {
@@ -180,7 +248,7 @@ final class FileTombstoneSweeper {
       }
       byte[] rest = next;
       boolean more = seen == RECORDS_PER_STEP;
-      later(more ? () -> scanPendingWork(rest) : () -> expireTombstones(new byte[0]));
+      later(more ? () -> scanPendingWork(rest, then) : then);
     } catch (StoreException | ObjectStoreException e) {
       failed(e);
     }
@@ -210,7 +278,7 @@ final class FileTombstoneSweeper {
             if (more) {
               later(() -> expireTombstones(rest));
             } else {
-              ended();
+              completed();
             }
           });
     } catch (StoreException e) {

@@ -265,13 +265,12 @@ public final class ObjectStore implements AutoCloseable {
       throws IOException {
     SegmentIndex.resetDamaged(index);
     List<Loss> discarded = index.losses("osd.");
+    SegmentDisk disk = DirectorySegmentDisk.in(directory);
+    if (!discarded.isEmpty()) {
+      FileTombstoneSweeper.resetSchedule(disk);
+    }
     ObjectStore store =
-        open(
-            osd,
-            indexRecordStore,
-            RepairLossAnalyzer.affectedRanges(discarded),
-            DirectorySegmentDisk.in(directory),
-            sizes);
+        open(osd, indexRecordStore, RepairLossAnalyzer.affectedRanges(discarded), disk, sizes);
     index.resolveLosses("osd.", discarded); // the object store has now recorded them
     return store;
   }

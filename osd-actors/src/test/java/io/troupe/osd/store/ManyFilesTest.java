@@ -120,6 +120,47 @@ final class ManyFilesTest {
     assertThat(store.filesWithPendingWork()).containsExactly(file(7));
   }
 
+  /** Leaves a recorded sweep, a later tombstone, and an unfinished purge of file 7. */
+  private void sweepAndDeleteMore() throws ObjectStoreException {
+    for (int i = 1000; i < 3000; i++) {
+      delete(i);
+    }
+    assertThat(store.filesWithPendingWork()).isEmpty();
+    delete(8);
+    FileDataHandle f = store.open(file(7));
+    for (int object = 0; object < 300; object++) {
+      f.write(object, 0, BYTES);
+    }
+    done(f, f.sync(Durability.SYNC));
+    done(f, f.delete());
+  }
+
+  @Test
+  void aStartFindsPendingWorkAndKeepsTheScheduleOfSweeps() throws Exception {
+    sweepAndDeleteMore();
+    store.advanceTime(Duration.ofHours(23));
+
+    store.kill();
+
+    assertThat(store.filesWithPendingWork()).containsExactly(file(7));
+    assertThat(store.records().size("osd.file")).as("records before the sweep").isEqualTo(2);
+
+    store.advanceTime(Duration.ofHours(1));
+
+    assertThat(store.filesWithPendingWork()).containsExactly(file(7));
+    assertThat(store.records().size("osd.file")).as("records after the sweep").isEqualTo(1);
+  }
+
+  @Test
+  void aResetScheduleFindsPendingWorkWithoutTheSecondCopies() throws Exception {
+    sweepAndDeleteMore();
+
+    FileTombstoneSweeper.resetSchedule(store.current().disk());
+    store.startWithout("osd.cut", 0, store.commits());
+
+    assertThat(store.filesWithPendingWork()).containsExactly(file(7));
+  }
+
   @Test
   void tombstonesExpireAfterTheRetention() throws ObjectStoreException {
     delete(7);
