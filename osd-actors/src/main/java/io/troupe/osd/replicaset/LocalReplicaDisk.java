@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntConsumer;
 
 /**
  * This node's segments of one set, whether it is master or follower. All access passes through
@@ -47,6 +48,7 @@ public final class LocalReplicaDisk implements SegmentDisk {
   private final AtomicBoolean hasReadError = new AtomicBoolean();
   private final Set<Runnable> retirementListeners = ConcurrentHashMap.newKeySet();
   private volatile boolean isRetired;
+  private volatile IntConsumer writeListener = segment -> {};
 
   /** Guarded by this. It is replaced when the directory is, so that old files no longer count. */
   private LongRangeSet durable = new LongRangeSet();
@@ -68,6 +70,13 @@ public final class LocalReplicaDisk implements SegmentDisk {
 
   ReplicaDiskHealthMonitor health() {
     return health;
+  }
+
+  /**
+   * The listener receives the segment after each write, even a failed one, on the writer's thread.
+   */
+  void setWriteListener(IntConsumer listener) {
+    writeListener = listener;
   }
 
   /** Serializes changes of the watermark. */
@@ -293,7 +302,11 @@ public final class LocalReplicaDisk implements SegmentDisk {
 
     private void store(long offset, int bytes, DiskAction write) throws IOException {
       long before = incarnation();
-      watched(Operation.WRITE, write);
+      try {
+        watched(Operation.WRITE, write);
+      } finally {
+        writeListener.accept(id);
+      }
       synchronized (this) {
         if (before != writtenIn) {
           unsynced = new LongRangeSet();

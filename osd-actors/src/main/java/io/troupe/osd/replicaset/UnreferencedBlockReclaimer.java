@@ -5,7 +5,6 @@ import io.troupe.osd.store.ReferencedBlockIndex;
 import io.troupe.osd.store.ReplicaHealingCheckpoint;
 import io.troupe.osd.store.ReplicaRepairContext;
 import io.troupe.osd.store.SegmentCleaner;
-import io.troupe.osd.store.SegmentDisk;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -50,26 +49,23 @@ final class UnreferencedBlockReclaimer {
    * @param counted receives the referenced bytes after each scan
    */
   UnreferencedBlockReclaimer(
-      NodeId self, SegmentDisk disk, ReplicaRepairContext stored, LongConsumer counted) {
+      NodeId self, LocalReplicaDisk disk, ReplicaRepairContext stored, LongConsumer counted) {
     this.self = self;
     this.index = stored.index();
     this.cleaner = new SegmentCleaner(disk, index, stored.objectsPerStep());
     this.counted = counted;
+    disk.setWriteListener(cleaner::onWritten);
   }
 
   /** Works for some milliseconds, and returns whether there is more to do. */
   boolean step(long now) throws IOException {
+    boolean wasWritten = cleaner.invalidateWritten();
     Round current = round;
     if (current == null) {
-      Optional<ReplicaHealingCheckpoint> due = index.checkpoint().filter(c -> isDue(c, now));
+      Optional<ReplicaHealingCheckpoint> due =
+          index.checkpoint().filter(c -> isDue(c, wasWritten, now));
       if (due.isPresent()) {
-        // The index may have been replaced by an older one, which the former checkpoint does not
-        // cover.
-        round =
-            unfinished != null && unfinished.checkpoint().settled() <= due.get().settled()
-                ? new Round(unfinished.checkpoint(), unfinished.work().next())
-                : new Round(due.get(), cleaner.begin(due.get().settled()));
-        startedAt = now;
+        round = begin(due.get(), now);
       }
       return due.isPresent();
     }
@@ -84,8 +80,25 @@ final class UnreferencedBlockReclaimer {
     return true;
   }
 
-  private boolean isDue(ReplicaHealingCheckpoint checkpoint, long now) {
-    if (last.isEmpty()) {
+  private Round begin(ReplicaHealingCheckpoint checkpoint, long now) throws IOException {
+    boolean hasPaused = unfinished == null || !cleaner.isIndexed();
+    Round previous = unfinished;
+    // The index may have been replaced by an older one, which the former checkpoint does not cover.
+    Round next =
+        previous != null
+                && previous.checkpoint().settled() <= checkpoint.settled()
+                && !cleaner.hasGainedIndex()
+            ? new Round(previous.checkpoint(), previous.work().next())
+            : new Round(checkpoint, cleaner.begin(checkpoint.settled()));
+    if (hasPaused) {
+      startedAt = now; // rounds without a pause between them count as one
+    }
+    return next;
+  }
+
+  private boolean isDue(ReplicaHealingCheckpoint checkpoint, boolean wasWritten, long now) {
+    // Until indexed rounds have recorded a segment as clean, each start reads its objects.
+    if (last.isEmpty() || cleaner.hasGainedIndex() || (unfinished != null && cleaner.isIndexed())) {
       return true;
     }
     long elapsed = endedAt - startedAt;
@@ -94,7 +107,7 @@ final class UnreferencedBlockReclaimer {
         || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
       return now - endedAt >= MIN_PAUSE * elapsed;
     }
-    return !checkpoint.equals(last.get())
+    return (wasWritten || !checkpoint.equals(last.get()))
         && now - endedAt >= Math.max(INTERVAL.toNanos(), PERIODIC_PAUSE * elapsed);
   }
 

@@ -21,6 +21,12 @@ public final class LiveBlockScan {
    */
   private static final int MAX_MERGED_SEGMENTS = 4096;
 
+  /**
+   * Above this, and a quarter of all segments, one pass over all objects is faster than the seeks.
+   */
+  private static final int MANY_SEGMENTS = 1024;
+
+  private final int maxMerged;
   private final ReferencedBlockIndex index;
   private final boolean isIndexed;
   private final Map<Integer, Integer> counts = new HashMap<>();
@@ -43,6 +49,8 @@ public final class LiveBlockScan {
                       .liveBlocks()
                       .ifPresentOrElse(n -> counts.put(id, n), () -> scanned.add(id)));
     }
+    this.maxMerged =
+        Math.clamp((counts.size() + scanned.size()) / 4, MANY_SEGMENTS, MAX_MERGED_SEGMENTS);
   }
 
   boolean isIndexed() {
@@ -62,7 +70,7 @@ public final class LiveBlockScan {
 
   /** Visits some objects, and returns whether the scan is complete. */
   public boolean step(int objects, Consumer<ReferencedBlockIndex.Entry> visitor) {
-    if (!isIndexed || hasLostIndex || scanned.size() > MAX_MERGED_SEGMENTS) {
+    if (!isIndexed || hasLostIndex || scanned.size() > maxMerged) {
       List<ReferencedBlockIndex.Entry> found = index.scan(next, objects);
       for (ReferencedBlockIndex.Entry object : found) {
         visit(object, visitor);

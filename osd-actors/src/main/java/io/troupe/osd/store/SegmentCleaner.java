@@ -10,12 +10,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Frees the blocks of a local disk that the index does not refer to. A settled segment only loses
- * references, so it stays clean while its number of live blocks stays the same. The file "clean"
- * keeps these numbers for the next start, as {@code | segment (i32) | live blocks (i32) |} each. If
- * that file is lost or damaged, segments are merely cleaned again. Not thread-safe.
+ * references, so it stays clean while its number of live blocks stays the same and nothing is
+ * written to it. The file "clean" keeps these numbers for the next start, as {@code | segment (i32)
+ * | live blocks (i32) |} each. If that file is lost or damaged, segments are merely cleaned again.
+ * Not thread-safe.
  */
 public final class SegmentCleaner {
   private static final String NOTE = "clean";
@@ -33,7 +35,13 @@ public final class SegmentCleaner {
   /** The live blocks of settled segments when they were last cleaned. */
   private final Map<Integer, Integer> clean = new HashMap<>();
 
+  /** The segments that were written since the last {@link #begin}. */
+  private final Set<Integer> written = ConcurrentHashMap.newKeySet();
+
   private boolean isSaved = true;
+
+  /** Whether the last round had the segment index. Only such rounds use the file. */
+  private boolean isIndexed;
 
   public SegmentCleaner(SegmentDisk disk, ReferencedBlockIndex index, int objectsPerStep) {
     this.disk = disk;
@@ -48,6 +56,45 @@ public final class SegmentCleaner {
    */
   public Round begin(long settled) throws IOException {
     return new Round(settled, new HashSet<>());
+  }
+
+  /**
+   * Any thread may call this, after a write. A deposed master or a repair may fill a hole of a
+   * clean segment.
+   */
+  public void onWritten(int segment) {
+    written.add(segment);
+  }
+
+  /**
+   * Durably marks the written segments as not clean, and returns whether there are any. Call it
+   * often.
+   */
+  public boolean invalidateWritten() {
+    if (clean.keySet().removeAll(written) && isIndexed) {
+      isSaved = false;
+      save();
+    }
+    return !written.isEmpty();
+  }
+
+  private void takeWritten() {
+    for (int id : Set.copyOf(written)) {
+      written.remove(id);
+      if (clean.remove(id) != null) {
+        isSaved &= !isIndexed;
+      }
+    }
+  }
+
+  /** Whether the segment index has become complete since the last round began. */
+  public boolean hasGainedIndex() {
+    return !isIndexed && index.segments().isComplete();
+  }
+
+  /** Whether the last round could read the objects of its own segments, instead of all. */
+  public boolean isIndexed() {
+    return isIndexed;
   }
 
   /** Runs for each round, because the directory may have been restored from a backup. */
@@ -92,8 +139,12 @@ public final class SegmentCleaner {
       this.segments = new TreeSet<>(disk.list());
       segments.removeIf(id -> id < first || id > BlockMap.segmentOf(settled));
       this.scan = new LiveBlockScan(index);
-      if (scan.isIndexed() && isSaved) {
+      isIndexed = scan.isIndexed();
+      if (isIndexed && isSaved) {
         load();
+      }
+      if (taken.isEmpty()) { // a continuing round would skip them
+        takeWritten();
       }
       clean.keySet().retainAll(segments);
       Map<Integer, Integer> recorded = scan.counts();
@@ -207,7 +258,7 @@ public final class SegmentCleaner {
       hasProgressed = true;
       if (isSettled && live.isEmpty()) {
         disk.delete(id);
-      } else if (isSettled) {
+      } else if (isSettled && !written.contains(id)) {
         clean.put(id, count(id));
         isSaved &= !scan.isIndexed();
       }

@@ -58,6 +58,7 @@ final class ReplicaSetRecoveryTest {
   private final SimReplicaSetMember[] nodes = new SimReplicaSetMember[3];
   private long starts;
   private long now;
+  private long segmentBlocks = 32;
   private boolean changesOrder;
   private boolean areOthersFull;
 
@@ -128,7 +129,7 @@ final class ReplicaSetRecoveryTest {
             disk.watched(records),
             List.of(),
             disk,
-            new ObjectStore.Sizes(32L * BLOCK, 0, 16 << 10, 0, 0, 16),
+            new ObjectStore.Sizes(segmentBlocks * BLOCK, 0, 16 << 10, 0, 0, 16),
             () -> Instant.ofEpochSecond(1_000_000),
             Runnable::run,
             Runnable::run);
@@ -276,6 +277,88 @@ final class ReplicaSetRecoveryTest {
     restartAfterAbsence(E);
 
     assertThat(nodes[E].holdsAll(records)).isTrue();
+  }
+
+  /** Fills a hole in a segment that E has recorded as clean. */
+  private void writeLate() throws Exception {
+    write(8);
+    write(1);
+    store.indexSegmentsWhen(() -> true);
+    steps(40);
+    assertThat(disks[E].allocatedBlocks()).isEqualTo(records.liveBlocks());
+    nodes[E].file(1).write(0, ByteBuffer.wrap(content(0)));
+    nodes[E].file(1).force();
+    assertThat(disks[E].allocatedBlocks()).isGreaterThan(records.liveBlocks());
+  }
+
+  @Test
+  void anIdleMemberFreesALateWriteIntoACleanSegment() throws Exception {
+    writeLate();
+
+    steps(40);
+
+    assertThat(disks[E].allocatedBlocks()).isEqualTo(records.liveBlocks());
+    assertThat(nodes[E].holdsAll(records)).isTrue();
+  }
+
+  @Test
+  void aRestartedMemberFreesALateWriteIntoACleanSegment() throws Exception {
+    writeLate();
+    nodes[E].reclaim(1);
+
+    restartAfterAbsence(E);
+
+    assertThat(disks[E].allocatedBlocks()).isEqualTo(records.liveBlocks());
+  }
+
+  @Test
+  void theFirstRestartAfterTheConversionReadsFewObjects() throws Exception {
+    write(200);
+    steps(3);
+    store.indexSegmentsWhen(() -> true);
+    steps(1);
+
+    restartAfterAbsence(E);
+
+    assertThat(nodes[E].index.objectReads()).isLessThan(40);
+  }
+
+  @Test
+  void theSecondRoundReclaimsTheLastSegmentsAlthoughTheFirstHaveChanged() throws Exception {
+    segmentBlocks = 2;
+    serve();
+    int blocks = 2 * (SegmentCleaner.SEGMENTS_PER_ROUND + 1);
+    writeBlocksAndRecount(blocks, 1);
+    int last = new SegmentIndex(records).usage().lastKey();
+    disks[A].open(last).write(2 * BLOCK, ByteBuffer.wrap(content(0)));
+    reclaimOneRound();
+    writeBlocksAndRecount(blocks, 2);
+    assertThat(disks[A].allocatedBlocks()).isGreaterThan(records.liveBlocks());
+
+    reclaimOneRound();
+
+    assertThat(disks[A].allocatedBlocks()).isEqualTo(records.liveBlocks());
+    assertThat(nodes[A].holdsAll(records)).isTrue();
+  }
+
+  private void writeBlocksAndRecount(int below, int stride) throws Exception {
+    FileDataHandle file = store.open(FILE);
+    for (int b = 0; b < below; b += stride) {
+      FileDataHandleSteps.fill(file, b / 256, b % 256 * BLOCK, BLOCK, 1);
+    }
+    FileDataHandleSteps.done(file, file.sync(Durability.SYNC));
+    file.release();
+    serve();
+    store.indexSegmentsWhen(() -> true);
+    monitor.step();
+  }
+
+  /** A round ends by recording the clean segments. */
+  private void reclaimOneRound() throws IOException {
+    Optional<ByteBuffer> before = disks[A].readNote("clean").map(ByteBuffer::wrap);
+    while (disks[A].readNote("clean").map(ByteBuffer::wrap).equals(before)) {
+      assertThat(nodes[A].member.reclaim()).isTrue();
+    }
   }
 
   private void restartAfterAbsence(int member) {
