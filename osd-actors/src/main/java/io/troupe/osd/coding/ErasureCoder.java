@@ -220,6 +220,10 @@ public final class ErasureCoder {
     if (catalog.refresh()) {
       catalog.all().forEach(stripe -> disk.onCoded(stripe.segment()));
     }
+    // The rest of a step visits every OSD.
+    if (isResting(IDLE.toMillis() * StripeCatalog.extraIntervals(states.size()))) {
+      return rest();
+    }
     List<ShardHost> hosts = reader.client().hosts();
     retryIfChanged(hosts);
     failedAtMillis.values().removeIf(at -> now - at > AVOID_MILLIS);
@@ -228,8 +232,8 @@ public final class ErasureCoder {
     if (catalog.auditNext(hosts, now) || scrubber.takeShare(now)) {
       return Step.CONTINUE;
     }
-    if (idle.filter(this::isRecent).isPresent()) {
-      return isScrubbing ? scrub() : new Step(0, IDLE);
+    if (isResting(catalog.all().size() / STRIPES_PER_REST_MILLI)) {
+      return rest();
     }
     int requestedBelow = schedule.requestedBelow();
     idle = Optional.empty();
@@ -276,10 +280,17 @@ public final class ErasureCoder {
                 + OsdDiskReserveGuard.recoveryReserveBytes(disk.totalBytes()));
   }
 
-  private boolean isRecent(IdleSearch search) {
-    return search.requestedBelow() == schedule.requestedBelow()
-        && Math.abs(nowMillis - search.atMillis())
-            < Math.min(MAX_REST_MILLIS, catalog.all().size() / STRIPES_PER_REST_MILLI);
+  /** Whether a search has found no work within this time, and no coding was requested since. */
+  private boolean isResting(long millis) {
+    return idle.filter(
+            search ->
+                search.requestedBelow() == schedule.requestedBelow()
+                    && Math.abs(nowMillis - search.atMillis()) < Math.min(MAX_REST_MILLIS, millis))
+        .isPresent();
+  }
+
+  private Step rest() throws IOException {
+    return isScrubbing ? scrub() : new Step(0, IDLE);
   }
 
   private Step scrub() throws IOException {

@@ -4,10 +4,12 @@ import io.troupe.actors.id.NodeId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -31,6 +33,8 @@ final class StripeCatalog {
 
   private static final int RETRY_GROWTH = 8;
 
+  private static final int OSDS_PER_INTERVAL = 25;
+
   /**
    * When an OSD is to be audited next, unless it restarts before.
    *
@@ -49,6 +53,11 @@ final class StripeCatalog {
 
   /** Concurrent, because a failed deletion removes its OSD from a reply's thread. */
   private final Map<NodeId, Audit> audits = new ConcurrentHashMap<>();
+
+  /**
+   * The OSDs that have had no file of this set since their last audit. They are audited less often.
+   */
+  private final Set<NodeId> unusedOsds = new HashSet<>();
 
   private int reservedBelow;
   private boolean isCurrent;
@@ -75,6 +84,14 @@ final class StripeCatalog {
     audits.clear();
     isCurrent = true;
     return true;
+  }
+
+  /**
+   * Returns the intervals by which periodic work that visits all OSDs is delayed, so that its cost
+   * stays constant.
+   */
+  static int extraIntervals(int osds) {
+    return osds / OSDS_PER_INTERVAL;
   }
 
   Collection<Stripe> all() {
@@ -109,6 +126,7 @@ final class StripeCatalog {
       deleteFiles(replaced);
     }
     commit(commit);
+    stripe.shards().forEach(shard -> unusedOsds.remove(shard.osd()));
     stripes.put(stripe.segment(), stripe);
     deleteFiles(replaced);
   }
@@ -131,6 +149,7 @@ final class StripeCatalog {
   /** Deletes files that no record names. The next audit repeats a deletion that fails. */
   void deleteFiles(Collection<Stripe.Shard> shards) {
     for (Stripe.Shard shard : shards) {
+      unusedOsds.remove(shard.osd());
       var unused =
           reader
               .client()
@@ -146,13 +165,15 @@ final class StripeCatalog {
 
   /** Audits one OSD, if any is due, and returns whether it did. No job may be running. */
   boolean auditNext(List<ShardHost> hosts, long nowMillis) {
+    long delayMillis = AUDIT_MILLIS * extraIntervals(hosts.size());
     for (ShardHost host : hosts) {
       Audit audit = audits.get(host.osd());
       if (!host.state().isOnline()) {
         audits.remove(host.osd());
       } else if (audit == null
           || audit.process() != host.process()
-          || nowMillis >= audit.dueAtMillis()) {
+          || nowMillis
+              >= audit.dueAtMillis() + (unusedOsds.contains(host.osd()) ? delayMillis : 0)) {
         long retry =
             audit(host.osd())
                 ? 0
@@ -176,8 +197,12 @@ final class StripeCatalog {
    * has to be repeated.
    */
   private boolean audit(NodeId osd) {
+    unusedOsds.remove(osd);
     try {
       Map<Integer, Integer> found = new TreeMap<>(Replies.await(reader.client().list(osd)));
+      if (found.isEmpty()) {
+        unusedOsds.add(osd);
+      }
       for (Stripe stripe : stripes.values()) {
         for (Stripe.Shard shard : stripe.shards()) {
           if (shard.osd().equals(osd)) {

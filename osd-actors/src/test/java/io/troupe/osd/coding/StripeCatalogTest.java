@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class StripeCatalogTest {
-  private final SimShardClient cluster = new SimShardClient(1, 1);
+  private SimShardClient cluster = new SimShardClient(1, 1);
 
   private StripeCatalog catalog(ObjectIndexRecordStore records) {
     return new StripeCatalog(
@@ -84,5 +84,27 @@ class StripeCatalogTest {
 
     assertThat(catalog.auditNext(List.of(restarted), 100_000)).isTrue();
     assertThat(catalog.auditNext(List.of(restarted), 101_000)).isTrue();
+  }
+
+  @Test
+  void aLargeClusterAuditsOsdsWithoutShardsLessOften() throws IOException {
+    cluster = new SimShardClient(1, 100);
+    StripeCatalog catalog = catalog(SimObjectStore.emptyRecords());
+    catalog.refresh();
+    assertThat(auditsAt(catalog, 0)).isEqualTo(100);
+
+    catalog.deleteFiles(List.of(new Stripe.Shard(cluster.hosts().getFirst().osd(), 1)));
+
+    assertThat(auditsAt(catalog, 10)).as("the target of a failed job").isEqualTo(1);
+    assertThat(auditsAt(catalog, 49)).isZero();
+    assertThat(auditsAt(catalog, 50)).isEqualTo(99);
+  }
+
+  private int auditsAt(StripeCatalog catalog, int minutes) {
+    int audits = 0;
+    while (catalog.auditNext(cluster.hosts(), Duration.ofMinutes(minutes).toMillis())) {
+      audits++;
+    }
+    return audits;
   }
 }

@@ -126,6 +126,23 @@ final class SegmentIndexTest {
   }
 
   @Test
+  void anIdleCoderListsTheOsdsOfALargeClusterLessOften() throws Exception {
+    SimStoreCoder coder = store.useCode(new ErasureCode(2, 1));
+    while (coder.client.osds().size() < 250) {
+      var unused = coder.client.addOsd();
+    }
+    write(PER_SEGMENT, 1);
+    coder.codeAll();
+    coder.client.hostListings = 0;
+
+    for (int i = 0; i < 100; i++) {
+      assertThat(coder.step()).isFalse();
+    }
+
+    assertThat(coder.client.hostListings).isEqualTo(10);
+  }
+
+  @Test
   void aScanMissesNothingIfTheIndexIsReplacedByAnIncompleteOne() throws Exception {
     write(OBJECTS, 1);
     store.indexSegments();

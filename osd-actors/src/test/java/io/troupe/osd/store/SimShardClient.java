@@ -54,6 +54,9 @@ public final class SimShardClient implements ShardClient {
   /** Stands for other threads, which act while a request is on its way. */
   public Runnable beforeRequest = () -> {};
 
+  /** How often all OSDs were listed. */
+  int hostListings;
+
   public SimShardClient(long seed, int count) {
     this.random = new Random(seed);
     IntStream.range(0, count).forEach(i -> addOsd());
@@ -93,6 +96,7 @@ public final class SimShardClient implements ShardClient {
 
   @Override
   public List<ShardHost> hosts() {
+    hostListings++;
     return osds.stream()
         .map(
             osd ->
