@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -17,6 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -142,10 +146,7 @@ final class FailoverScenario {
       osd.kill();
       logLengths.put(osd, osd.logLength());
     }
-    for (BenchNodeProcess osd : cluster.osds()) {
-      new GeneratedSetData(set, last + SEGMENT_GAP, segments).addTo(osd.data());
-    }
-    System.out.println("generated " + gib + " GiB");
+    generate(new GeneratedSetData(set, last + SEGMENT_GAP, segments));
     long start = System.nanoTime();
     for (BenchNodeProcess osd : cluster.osds()) {
       osd.launch();
@@ -158,7 +159,31 @@ final class FailoverScenario {
             master()
                 .logFrom(logLengths.getOrDefault(master(), 0L))
                 .contains("/sets/" + set + " event=segments-indexed"));
+    System.out.printf("indexed after %.0f s%n", secondsSince(start));
+    // The conversion ends when each member has recorded the segments as clean, with 8 bytes each.
+    for (BenchNodeProcess osd : cluster.osds()) {
+      await(() -> directoryOf(osd).resolve("clean").toFile().length() >= 8L * segments);
+    }
     return secondsSince(start);
+  }
+
+  private void generate(GeneratedSetData data) throws Exception {
+    long start = System.nanoTime();
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+      List<Future<?>> members = new ArrayList<>();
+      for (BenchNodeProcess osd : cluster.osds()) {
+        members.add(
+            threads.submit(
+                () -> {
+                  data.addTo(osd.data());
+                  return osd;
+                }));
+      }
+      for (Future<?> member : members) {
+        member.get();
+      }
+    }
+    System.out.printf("generated %d segments in %.0f s%n", data.segments(), secondsSince(start));
   }
 
   private BenchNodeProcess master() throws IOException {

@@ -30,6 +30,9 @@ record GeneratedSetData(int set, int firstSegment, int segments) {
   private static final int OBJECTS_PER_SEGMENT = 256;
   private static final int MAP_HEADER_BYTES = 15;
 
+  /** The stores of all members are open at once. */
+  private static final long MEMTABLE_BYTES = 32L << 20;
+
   /** Adds the objects to the data directory of a stopped member. */
   void addTo(Path data) throws IOException {
     Path directory = data.resolve("objects/sets/" + set);
@@ -43,7 +46,9 @@ record GeneratedSetData(int set, int firstSegment, int segments) {
     ByteBuffer mark = ByteBuffer.wrap(Files.readAllBytes(directory.resolve("mark")));
     mark.putLong(Long.BYTES, (long) (firstSegment + segments) << Integer.SIZE);
     Files.write(directory.resolve("mark"), mark.array());
-    try (Store store = Store.open(data.resolve("lsm"), StoreOptions.defaults())) {
+    try (Store store =
+        Store.open(
+            data.resolve("lsm"), StoreOptions.defaults().withMemtableBytes(MEMTABLE_BYTES))) {
       addRecords(store);
       Index reverse = store.index(ReplicaSet.indices(set) + SegmentIndex.NAME);
       store.commitAndWait(new WriteBatch().deleteRange(reverse, KeyRange.all()), Durability.SYNC);
@@ -76,7 +81,7 @@ record GeneratedSetData(int set, int firstSegment, int segments) {
         map.reset().putInt(id).putInt(i * BLOCKS_PER_OBJECT);
         batch.put(objects, key.array(), map.array());
       }
-      store.commitAndWait(batch, Durability.INTERVAL);
+      store.commitAndWait(batch, Durability.OS);
     }
   }
 }
