@@ -10,7 +10,8 @@ import java.util.stream.IntStream;
 
 /**
  * The layout of a file: which OSD or replica set stores each object. A <i>column</i> is an index
- * into {@link #osds}, and stays valid when the layout grows or data migrates.
+ * into {@link #osds}, and stays valid when the layout grows or data migrates. A split gives some
+ * objects of a column to new columns.
  *
  * <p>Clients write below {@link #placedBytes} and below the file's size. The last span serves all
  * objects beyond its end, but a newer version of the layout may place any object beyond the file's
@@ -138,6 +139,12 @@ public record ReplicaLocationList(
     return parts.get(columns.get((int) (object % columns.size())));
   }
 
+  /** Returns the first object of the next span, or {@link Long#MAX_VALUE}. */
+  public long endOfSpan(long object) {
+    int span = spanOf(object);
+    return span < spans.size() - 1 ? spans.get(span).endObject() : Long.MAX_VALUE;
+  }
+
   private int spanOf(long object) {
     int low = 0;
     for (int high = spans.size() - 1; low < high; ) {
@@ -172,7 +179,10 @@ public record ReplicaLocationList(
     long objects = Math.ceilDiv(endBytes, striping().objectSizeBytes());
     return spans.isEmpty()
         ? osds().subList(0, (int) Math.min(objects, striping().width()))
-        : parts.stream().filter(part -> nextObject(parts.indexOf(part), 0) < objects).toList();
+        : IntStream.range(0, parts.size())
+            .filter(c -> nextObject(c, 0) < objects)
+            .mapToObj(parts::get)
+            .toList();
   }
 
   /** Returns the parts that have objects from the given one on. */
@@ -203,12 +213,43 @@ public record ReplicaLocationList(
     return kept;
   }
 
-  /** Returns the next view, in which a part is on another OSD or replica set. */
-  public ReplicaLocationList moved(OsdId from, OsdId to) {
-    OsdId target = spans.isEmpty() ? to : to.inPart(from.part());
-    List<OsdId> after = osds().stream().map(osd -> osd.equals(from) ? target : osd).toList();
-    return spans.isEmpty()
+  /** Returns the next view, in which the targets of a migration replace its source. */
+  public ReplicaLocationList moved(OsdId from, OsdId to, List<PartSplit> splits) {
+    List<OsdId> after = new ArrayList<>(osds());
+    int column = after.indexOf(from);
+    after.set(column, to);
+    List<Span> cut =
+        splits.isEmpty()
+            ? spans
+            : endingAt(
+                Math.max(allSpans().getLast().endObject(), splits.getLast().firstObject() + 1));
+    for (PartSplit split : splits) {
+      cut = reassign(cut, split.firstObject(), column, after.size());
+      column = after.size();
+      after.add(split.part());
+    }
+    return cut.isEmpty()
         ? new ReplicaLocationList(version + 1, List.of(new ReplicaLocation(striping(), after)))
-        : ofSpans(version + 1, striping(), after, spans);
+        : ofSpans(version + 1, striping(), after, cut);
+  }
+
+  /** Gives a column's objects from the given one on to another column. */
+  private static List<Span> reassign(List<Span> spans, long firstObject, int from, int to) {
+    List<Span> result = new ArrayList<>();
+    long start = 0;
+    for (Span span : spans) {
+      if (span.endObject() <= firstObject || !span.columns().contains(from)) {
+        result.add(span);
+      } else {
+        if (start < firstObject) {
+          result.add(new Span(firstObject, span.columns()));
+        }
+        result.add(
+            new Span(
+                span.endObject(), span.columns().stream().map(c -> c == from ? to : c).toList()));
+      }
+      start = span.endObject();
+    }
+    return result;
   }
 }

@@ -13,6 +13,9 @@ public record FileId(VolumeId volume, long inode) {
   /** The highest number of a {@linkplain #inPart part}. */
   public static final int MAX_PART = 31;
 
+  /** Migrations number their targets from here on, except that part 0 may keep its number. */
+  public static final int FIRST_MIGRATED_PART = 8;
+
   /** Leaves room for 1,024 partitions. */
   private static final int PART_SHIFT = 58;
 
@@ -22,7 +25,9 @@ public record FileId(VolumeId volume, long inode) {
    * id.
    */
   public FileId inPart(int part) {
-    return part == 0 ? this : new FileId(volume, inode | ((long) part << PART_SHIFT));
+    return part == part()
+        ? this
+        : new FileId(volume, inode ^ ((long) (part ^ part()) << PART_SHIFT));
   }
 
   public int part() {
@@ -31,7 +36,7 @@ public record FileId(VolumeId volume, long inode) {
 
   /** Returns the file that this part belongs to, which is all that MRCs know. */
   public FileId whole() {
-    return part() == 0 ? this : new FileId(volume, inode & ~((long) MAX_PART << PART_SHIFT));
+    return inPart(0);
   }
 
   public PartitionId partition() {

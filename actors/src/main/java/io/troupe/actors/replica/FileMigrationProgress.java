@@ -1,6 +1,9 @@
 package io.troupe.actors.replica;
 
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.schema.AddedInLaterRelease;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -10,4 +13,12 @@ import java.util.Optional;
  * @param moved whether the migration is complete
  * @param copiedBytes existing data copied in the current attempt; mirrored writes do not count
  */
-public record FileMigrationProgress(Optional<OsdId> to, boolean moved, long copiedBytes) {}
+public record FileMigrationProgress(
+    Optional<OsdId> to,
+    boolean moved,
+    long copiedBytes,
+    @AddedInLaterRelease List<PartSplit> splits) {
+  public FileMigrationProgress {
+    splits = List.copyOf(splits);
+  }
+}

@@ -2,6 +2,7 @@ package io.troupe.actors.replica;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
@@ -146,11 +147,19 @@ public sealed interface ReplicaCommand {
    * migration runs to completion without polling. A failure is reported once, and the next request
    * starts a new attempt.
    *
-   * @param to an OSD or set that stores nothing of the file; empty to query only. It does not
-   *     change the target of a running migration
+   * @param to a part that the file does not have; empty to query only. It does not change the
+   *     target of a running migration
+   * @param splits further targets, in ascending order
    */
-  record Move(Optional<OsdId> to, ActorRef<Result<FileMigrationProgress>> replyTo)
-      implements ReplicaCommand {}
+  record Move(
+      Optional<OsdId> to,
+      ActorRef<Result<FileMigrationProgress>> replyTo,
+      @AddedInLaterRelease List<PartSplit> splits)
+      implements ReplicaCommand {
+    public Move {
+      splits = List.copyOf(splits);
+    }
+  }
 
   /**
    * Sent by a migration's source to announce that copies will follow as writes. The target discards

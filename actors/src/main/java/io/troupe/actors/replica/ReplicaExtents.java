@@ -38,4 +38,16 @@ public record ReplicaExtents(
   public ReplicaExtents {
     extents = List.copyOf(extents);
   }
+
+  /** Cuts the page at an object from which another part continues the listing. */
+  public ReplicaExtents below(long endObject) {
+    return new ReplicaExtents(
+        extents.stream().filter(e -> e.object() < endObject).toList(),
+        Math.min(nextObject, endObject),
+        checked,
+        bytes,
+        mended,
+        damaged,
+        notCompared);
+  }
 }

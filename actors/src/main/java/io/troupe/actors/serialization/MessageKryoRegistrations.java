@@ -44,6 +44,7 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
@@ -539,6 +540,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         VolumeCommand.SetLayout.class,
         ReplicaCommand.GetFreeSpace.class,
         LayoutFence.class,
-        ReplicaCommand.Fence.class);
+        ReplicaCommand.Fence.class,
+        PartSplit.class);
   }
 }

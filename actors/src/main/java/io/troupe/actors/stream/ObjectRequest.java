@@ -209,7 +209,7 @@ public sealed interface ObjectRequest {
 
   /** Returns this request for a file or its snapshot as one for a {@link FileId#inPart part}. */
   default ObjectRequest inPart(int part) {
-    return part == 0
+    return part == file().part()
         ? this
         : to(new ObjectTarget.File(
                 file().inPart(part), target().set(), truncateEpoch(), viewVersion()))

@@ -16,6 +16,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.OsdId;
@@ -873,7 +874,12 @@ public sealed interface VolumeCommand {
    *     no effect after the data has moved back
    */
   record Relocate(
-      long inode, int view, OsdId from, OsdId to, ActorRef<Result<FileLocationUpdateAck>> replyTo)
+      long inode,
+      int view,
+      OsdId from,
+      OsdId to,
+      ActorRef<Result<FileLocationUpdateAck>> replyTo,
+      @AddedInLaterRelease List<PartSplit> splits)
       implements Asked {}
 
   /**

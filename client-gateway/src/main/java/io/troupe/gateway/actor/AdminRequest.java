@@ -3,6 +3,7 @@ package io.troupe.gateway.actor;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.snapshot.SnapshotInfo;
@@ -62,7 +63,8 @@ public sealed interface AdminRequest {
   record ListChangedFiles(ClusterView view, int since, int snapshot, long fromInode, int maxFiles)
       implements Snapshots {}
 
-  record ListExtents(int snapshot, int since, long inode, int column, long fromObject)
+  record ListExtents(
+      int snapshot, int since, long inode, ReplicaLocationList layout, int column, long fromObject)
       implements Snapshots {}
 
   record ReadSnapshotFile(int snapshot, Attributes file, long offset, MemorySegment destination)

@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -83,10 +84,12 @@ record PostMigrationWriteSyncer(ClusterRpcClient cluster, MetadataRpcClient mrc,
   private CompletionStage<Result<DataSyncReply>> askCurrentOsds(
       OpenInode open, ReplicaLocationList now, OsdId previousOsd) {
     CompletionStage<Result<DataSyncReply>> all = ok(DataSyncReply.UNKNOWN);
-    for (OsdId osd : now.osds().stream().filter(o -> o.part() == previousOsd.part()).toList()) {
+    for (OsdId osd : now.osds()) {
+      if (osd.part() < FileId.FIRST_MIGRATED_PART && osd.part() + previousOsd.part() != 0) {
+        continue; // not a possible target of that migration
+      }
       CompletionStage<Result<DataSyncReply>> one =
-          cluster.askReplica(
-              osd, open.file(), r -> new ReplicaCommand.SyncOf(previousOsd.store(), r));
+          cluster.askReplica(osd, open.file(), r -> new ReplicaCommand.SyncOf(previousOsd, r));
       all = all.thenCombine(one, PostMigrationWriteSyncer::bestReply);
     }
     return all;

@@ -275,7 +275,7 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
       int column = layout.osds().indexOf(part);
       columns.add(
           new PrefetchingPageIterator<>(
-              objectPage(file.attributes().inode(), since, column, 0, objects)));
+              objectPage(file.attributes().inode(), since, layout, column, 0, objects)));
     }
     if (since == 0) { // an object that was written and is lost is no hole
       columns.add(
@@ -287,13 +287,13 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
   }
 
   private CompletionStage<Result<PrefetchingPageIterator.Page<Long>>> objectPage(
-      long inode, int since, int column, long from, long end) {
+      long inode, int since, ReplicaLocationList layout, int column, long from, long end) {
     GatewayMailbox mailbox = rpc.mrc().mailbox();
     CompletionStage<Result<ReplicaExtents>> extents =
         mailbox.isCurrent()
-            ? data.extents(info.number(), since, inode, column, from)
+            ? data.extents(info.number(), since, inode, layout, column, from)
             : mailbox.forward(
-                new AdminRequest.ListExtents(info.number(), since, inode, column, from));
+                new AdminRequest.ListExtents(info.number(), since, inode, layout, column, from));
     return AsyncResultCombinators.map(
         extents,
         page ->
@@ -305,7 +305,8 @@ record ClusterSnapshotReader(SnapshotInfo info, SnapshotRpcClient rpc, SnapshotD
                     .toList(),
                 page.nextObject() >= end
                     ? Optional.empty()
-                    : Optional.of(() -> objectPage(inode, since, column, page.nextObject(), end))));
+                    : Optional.of(
+                        () -> objectPage(inode, since, layout, column, page.nextObject(), end))));
   }
 
   @Override

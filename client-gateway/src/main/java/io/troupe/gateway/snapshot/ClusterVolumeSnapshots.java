@@ -181,7 +181,7 @@ public final class ClusterVolumeSnapshots implements VolumeSnapshots {
           new ObjectStoreScanner(rpc, c.view())
               .changedFiles(c.since(), c.snapshot(), c.fromInode(), c.maxFiles());
       case AdminRequest.ListExtents c ->
-          data.extents(c.snapshot(), c.since(), c.inode(), c.column(), c.fromObject());
+          data.extents(c.snapshot(), c.since(), c.inode(), c.layout(), c.column(), c.fromObject());
       case AdminRequest.ReadSnapshotFile c ->
           data.read(c.snapshot(), c.file(), c.offset(), c.destination());
       case AdminRequest.ReadSmallFiles c ->

@@ -17,6 +17,7 @@ import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.StripedIo;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -186,26 +187,43 @@ public final class SnapshotDataReader {
                 xlocs,
                 file.sizeBytes(),
                 (osd, from) ->
-                    extents(snapshot, 0, file.inode(), xlocs.osds().indexOf(osd), from)));
+                    extents(snapshot, 0, file.inode(), xlocs, xlocs.osds().indexOf(osd), from)));
   }
 
-  /** Lists extents of one column of the stripe; see {@link ReplicaCommand.FindSnapshotExtents}. */
+  /**
+   * Lists extents of one column of a layout; see {@link ReplicaCommand.FindSnapshotExtents}. If the
+   * column may have been split since, a page ends with its span.
+   */
   CompletionStage<Result<ReplicaExtents>> extents(
-      int snapshot, int since, long inode, int column, long fromObject) {
+      int snapshot,
+      int since,
+      long inode,
+      ReplicaLocationList layout,
+      int column,
+      long fromObject) {
+    long first = layout.nextObject(column, fromObject);
+    if (first == Long.MAX_VALUE) {
+      return AsyncResultCombinators.ok(new ReplicaExtents(List.of(), first));
+    }
     return withLayout(
         snapshot,
         inode,
-        xlocs ->
-            rpc.cluster()
-                .<ReplicaExtents>askReplica(
-                    xlocs.osds().get(column),
-                    new FileId(rpc.volume(), inode),
-                    r -> new ReplicaCommand.FindSnapshotExtents(snapshot, since, fromObject, r))
-                .thenApply(
-                    reply -> {
-                      layouts.onReply(inode, reply);
-                      return SnapshotRpcClient.eagainIfTransient(reply);
-                    }));
+        now -> {
+          long end =
+              now.osds().size() == layout.osds().size()
+                  ? Long.MAX_VALUE
+                  : Math.min(now.endOfSpan(first), layout.endOfSpan(first));
+          return rpc.cluster()
+              .<ReplicaExtents>askReplica(
+                  now.osdOf(first),
+                  new FileId(rpc.volume(), inode),
+                  r -> new ReplicaCommand.FindSnapshotExtents(snapshot, since, first, r))
+              .thenApply(
+                  reply -> {
+                    layouts.onReply(inode, reply);
+                    return SnapshotRpcClient.eagainIfTransient(reply.map(page -> page.below(end)));
+                  });
+        });
   }
 
   /** Repeats a request to OSDs while they refuse the location. Only the MRC's ESTALE is final. */

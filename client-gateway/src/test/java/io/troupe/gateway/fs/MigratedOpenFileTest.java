@@ -22,6 +22,7 @@ import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,7 +52,7 @@ final class MigratedOpenFileTest {
       former = xlocs.first().osds().getFirst();
       lastIncarnation = osds.getFirst().incarnation;
       osds.getFirst().incarnation += 100;
-      xlocs = xlocs.moved(former, NEXT);
+      xlocs = xlocs.moved(former, NEXT, List.of());
     }
 
     private boolean isGone(OsdId osd) {

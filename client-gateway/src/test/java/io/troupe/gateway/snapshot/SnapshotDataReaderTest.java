@@ -29,7 +29,7 @@ final class SnapshotDataReaderTest {
   }
 
   private void migrate() {
-    cluster.xlocs = cluster.xlocs.moved(FIRST, FakeSnapshotCluster.OSDS.getLast());
+    cluster.xlocs = cluster.xlocs.moved(FIRST, FakeSnapshotCluster.OSDS.getLast(), List.of());
   }
 
   @Test

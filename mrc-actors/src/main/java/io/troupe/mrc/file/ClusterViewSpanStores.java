@@ -1,6 +1,7 @@
 package io.troupe.mrc.file;
 
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ReplicaSetBound;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
@@ -26,10 +27,24 @@ record ClusterViewSpanStores(FileId file, ClusterViewCache cluster, PlacementEva
     Optional<Integer> current =
         first.isSet() ? view.set(first.set()).map(s -> s.redundancy().number()) : Optional.of(1);
     long seed = file.inode() ^ Long.reverse(layout.version());
-    return current.stream()
-        .flatMap(number -> candidates.list(redundancy.orElse(number)).stream())
+    return rank(
+        view, current.map(n -> candidates.list(redundancy.orElse(n))).orElse(List.of()), seed);
+  }
+
+  /** Draws an order by weight. */
+  static List<SpanPlanner.Store> rank(
+      ClusterView view, List<PlacementCandidates.Candidate> candidates, long seed) {
+    ReplicaSetBound bound = new ReplicaSetBound(view);
+    return candidates.stream()
         .sorted(Comparator.comparingDouble(c -> -RendezvousPlacement.score(c, seed)))
-        .map(c -> new SpanPlanner.Store(c.osd(), disksOf(view, c.osd()), c.freeBytes(), c.weight()))
+        .map(
+            c ->
+                new SpanPlanner.Store(
+                    c.osd(),
+                    disksOf(view, c.osd()),
+                    c.freeBytes(),
+                    c.weight(),
+                    view.set(c.osd().set()).map(bound::bytes).orElse(Long.MAX_VALUE)))
         .toList();
   }
 

@@ -4,10 +4,13 @@ import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.ReplicaSetBound;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
@@ -18,10 +21,13 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.placement.PartNumbers;
 import io.troupe.mrc.placement.PlacementCandidates;
 import io.troupe.mrc.placement.PlacementCandidates.Candidate;
 import io.troupe.mrc.placement.RebalanceTargets;
 import io.troupe.mrc.placement.RendezvousPlacement;
+import io.troupe.mrc.placement.SpanPlanner;
+import io.troupe.mrc.placement.SplitPlanner;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.PlacementEvaluator;
 import java.util.HashMap;
@@ -31,7 +37,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * Drives the migration of a file's data between OSDs. The source OSD copies the data; this class
@@ -62,7 +68,7 @@ record FileMigrationDriver(
                                         instanceof
                                         Result.Ok<FileMigrationProgress>(FileMigrationProgress m)
                                     && m.moved()
-                                ? recordLocation(xlocVersionOf(found), from, m.to().orElseThrow())
+                                ? recordLocation(xlocVersionOf(found), from, m)
                                 : failed(
                                     Errno.EAGAIN, "OSD " + from + " has not migrated the file")));
   }
@@ -90,9 +96,15 @@ record FileMigrationDriver(
 
   private CompletionStage<Result<FileMigrationProgress>> requestMove(
       OsdId osd, Optional<OsdId> to) {
+    return requestMove(file, osd, to, List.of());
+  }
+
+  static CompletionStage<Result<FileMigrationProgress>> requestMove(
+      TruncateCoordinator file, OsdId osd, Optional<OsdId> to, List<PartSplit> splits) {
     CompletionStage<Result<FileMigrationProgress>> answer =
         file.peers()
-            .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
+            .askReplica(
+                osd, file.file(), r -> new ReplicaCommand.Move(to, r, splits), file.timeout());
     return answer
         .exceptionally(
             e ->
@@ -102,8 +114,10 @@ record FileMigrationDriver(
   }
 
   private CompletionStage<Result<FileLocationUpdateAck>> recordLocation(
-      int view, OsdId from, OsdId to) {
-    return file.peers().persist(new FileStateChange.Relocated(view, from, to));
+      int view, OsdId from, FileMigrationProgress ended) {
+    return file.peers()
+        .persist(
+            new FileStateChange.Relocated(view, from, ended.to().orElseThrow(), ended.splits()));
   }
 
   /**
@@ -111,14 +125,17 @@ record FileMigrationDriver(
    *
    * @param only the OSD to vacate; if empty, all that have another replica count or cannot keep the
    *     data
-   * @param targets the only stores that may get the data, which have room for it
+   * @param balancing starts the migration, if the balancer has asked for it
    */
   private record PlacementGoal(
-      int copies, Optional<OsdId> only, Optional<Supplier<List<Candidate>>> targets) {
+      int copies,
+      Optional<OsdId> only,
+      Optional<Function<ReplicaLocationList, CompletionStage<Result<FileMigrationProgress>>>>
+          balancing) {
     boolean isReached(PlacementCandidates candidates, OsdId osd) {
       // A drain vacates all parts on its OSD, whereas the balancer has measured one part.
       return only.isPresent()
-          ? !only.get().equals(osd) && (targets.isPresent() || !only.get().equals(osd.store()))
+          ? !only.get().equals(osd) && (balancing.isPresent() || !only.get().equals(osd.store()))
           : candidates.satisfies(osd.store(), copies);
     }
   }
@@ -162,26 +179,58 @@ record FileMigrationDriver(
   @Override
   public CompletionStage<Result<ReplicasStatus>> rebalance(
       OsdId from, Optional<OsdId> to, long bytes) {
-    Supplier<List<Candidate>> targets =
-        () ->
-            from.isSet()
-                ? setsBeside(from.set(), bytes)
-                : to.map(osd -> RebalanceTargets.osd(candidates(), osd)).orElse(List.of());
-    return migrateTo(new PlacementGoal(1, Optional.of(from), Optional.of(targets)));
+    return migrateTo(
+        new PlacementGoal(
+            1,
+            Optional.of(from),
+            Optional.of(
+                now ->
+                    from.isSet()
+                        ? leaveSet(from, now, bytes)
+                        : moveToAny(
+                            from,
+                            now,
+                            to.map(osd -> RebalanceTargets.osd(candidates(), osd))
+                                .orElse(List.of())))));
+  }
+
+  /**
+   * Splits a part that exceeds its set's bound. Otherwise, or failing that, it moves as a whole.
+   */
+  private CompletionStage<Result<FileMigrationProgress>> leaveSet(
+      OsdId from, ReplicaLocationList now, long bytes) {
+    PlacementCandidates candidates = candidatesOfSet(from.set());
+    ReplicaSet set = candidates.view().set(from.set()).orElseThrow();
+    long ranges = Math.ceilDiv(bytes, new ReplicaSetBound(candidates.view()).bytes(set));
+    List<Candidate> whole = RebalanceTargets.sets(candidates, set, bytes);
+    if (ranges < 2) {
+      return moveToAny(from, now, whole);
+    }
+    return AsyncResultCombinators.recover(
+        split(
+            new SplitPlanner(from, bytes, ranges), RebalanceTargets.setsForSplit(candidates, set)),
+        Errno.ENOSPC,
+        f -> whole.isEmpty() ? done(f) : moveToAny(from, now, whole));
+  }
+
+  private CompletionStage<Result<FileMigrationProgress>> split(
+      SplitPlanner planner, List<Candidate> targets) {
+    long seed = file.file().inode() ^ file.peers().nanos();
+    return new PartSplitter(
+            file, planner, ClusterViewSpanStores.rank(dirViewCache.view(), targets, seed))
+        .start();
   }
 
   /** Uses the set's placement policy, because the volume may have another one by now. */
-  private List<Candidate> setsBeside(int set, long bytes) {
+  private PlacementCandidates candidatesOfSet(int set) {
     ClusterView view = dirViewCache.view();
     ClusterPolicies policies = dirViewCache.policies();
-    PlacementCandidates candidates =
-        new PlacementCandidates(
-            view,
-            policies,
-            file.file().volume(),
-            policies.placementOfSet(set),
-            placement.weightsOfSet(view, policies, set));
-    return view.set(set).map(s -> RebalanceTargets.sets(candidates, s, bytes)).orElse(List.of());
+    return new PlacementCandidates(
+        view,
+        policies,
+        file.file().volume(),
+        policies.placementOfSet(set),
+        placement.weightsOfSet(view, policies, set));
   }
 
   private CompletionStage<Result<ReplicasStatus>> migrateTo(PlacementGoal goal) {
@@ -237,7 +286,7 @@ record FileMigrationDriver(
                 switch (status) {
                   case Result.Failed<FileMigrationProgress> f -> done(f.as());
                   case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) when m.moved() ->
-                      recordLocation(xlocs.version(), from, m.to().orElseThrow())
+                      recordLocation(xlocs.version(), from, m)
                           .thenCompose(recorded -> next(goal, recorded))
                           .thenApply(next -> next.map(s -> s.withCopied(m.copiedBytes())));
                   case Result.Ok<FileMigrationProgress>(FileMigrationProgress m) ->
@@ -247,13 +296,26 @@ record FileMigrationDriver(
 
   private CompletionStage<Result<FileMigrationProgress>> start(
       PlacementGoal goal, OsdId from, ReplicaLocationList now, long sizeBytes) {
-    if (goal.targets().isEmpty()) {
-      return requiredBytes(from, now, goal.copies(), sizeBytes)
-          .thenCompose(
-              bytes -> begin(from, now, candidates().list(goal.copies()), bytes, Map.of()));
+    if (goal.balancing().isPresent()) {
+      return goal.balancing().get().apply(now);
     }
-    List<Candidate> targets = goal.targets().get().get();
-    return targets.stream().allMatch(c -> now.has(c.osd().inPart(from.part())))
+    return requiredBytes(from, now, goal.copies(), sizeBytes)
+        .thenCompose(
+            bytes -> {
+              List<Candidate> targets = candidates().list(goal.copies());
+              boolean fitsOnlyIfSplit =
+                  targets.stream().noneMatch(c -> c.freeBytes() > bytes)
+                      && targets.stream().mapToDouble(Candidate::freeBytes).sum() > bytes;
+              return fitsOnlyIfSplit
+                      && ClusterFeature.GROWING_LAYOUTS.isEnabled(dirViewCache.view())
+                  ? split(new SplitPlanner(from, bytes, SpanPlanner.WIDTH), targets)
+                  : begin(from, now, targets, bytes, Map.of());
+            });
+  }
+
+  private CompletionStage<Result<FileMigrationProgress>> moveToAny(
+      OsdId from, ReplicaLocationList now, List<Candidate> targets) {
+    return targets.stream().allMatch(c -> PartNumbers.forMove(now, from, c.osd()).isEmpty())
         ? failed(Errno.ENOSPC, "no suitable OSD or replica set has room for the file")
         : begin(from, now, targets, 0, Map.of());
   }
@@ -314,7 +376,7 @@ record FileMigrationDriver(
       long requiredBytes,
       Map<OsdId, Result<FileMigrationProgress>> refused) {
     List<Candidate> all =
-        targets.stream().filter(c -> !now.has(c.osd().inPart(from.part()))).toList();
+        targets.stream().filter(c -> PartNumbers.forMove(now, from, c.osd()).isPresent()).toList();
     if (all.isEmpty()) {
       return failed(Errno.EAGAIN, "no other OSD is available for the file");
     }
@@ -340,16 +402,19 @@ record FileMigrationDriver(
     }
     StripingPolicy unstriped = new StripingPolicy(now.striping().objectSizeBytes(), 1);
     return switch (RendezvousPlacement.place(
-        unstriped, others, file.file().inPart(from.part()).inode())) {
+        unstriped,
+        others,
+        file.file().inode() ^ (from.part() == 0 ? 0 : Long.reverse(now.osds().indexOf(from))))) {
       case Result.Failed<ReplicaLocationList> f -> done(f.as());
       case Result.Ok<ReplicaLocationList>(ReplicaLocationList x) -> {
         OsdId to = x.first().osds().getFirst();
-        yield requestMove(to.inPart(from.part()), Optional.empty())
+        OsdId part = PartNumbers.forMove(now, from, to).orElseThrow();
+        yield requestMove(part, Optional.empty())
             .thenCompose(
                 status -> {
                   if (status instanceof Result.Ok<FileMigrationProgress>(FileMigrationProgress m)
                       && m.to().isEmpty()) {
-                    return requestMove(from, Optional.of(to));
+                    return requestMove(from, Optional.of(part));
                   }
                   Map<OsdId, Result<FileMigrationProgress>> more = new HashMap<>(refused);
                   more.put(to, status);

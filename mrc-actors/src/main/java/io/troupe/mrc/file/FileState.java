@@ -37,9 +37,9 @@ public record FileState(
     return switch (change) {
       case FileStateChange.TruncateApplied(int epoch) ->
           epoch < truncateEpoch ? this : new FileState(layout, epoch, Optional.empty(), migration);
-      case FileStateChange.Relocated(int _, OsdId from, OsdId to) ->
+      case FileStateChange.Relocated(int _, OsdId from, OsdId to, var splits) ->
           new FileState(
-              layout.map(l -> l.has(from) ? l.moved(from, to) : l),
+              layout.map(l -> l.has(from) ? l.moved(from, to, splits) : l),
               truncateEpoch,
               pendingTruncate,
               migration);

@@ -3,10 +3,12 @@ package io.troupe.mrc.file;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.List;
 import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -29,11 +31,11 @@ sealed interface FileStateChange<R> {
   }
 
   /** One OSD's part of the file has migrated. Refused unless the layout still has that version. */
-  record Relocated(int layoutVersion, OsdId from, OsdId to)
+  record Relocated(int layoutVersion, OsdId from, OsdId to, List<PartSplit> splits)
       implements FileStateChange<FileLocationUpdateAck> {
     @Override
     public VolumeCommand toCommand(long inode, ActorRef<Result<FileLocationUpdateAck>> replyTo) {
-      return new VolumeCommand.Relocate(inode, layoutVersion, from, to, replyTo);
+      return new VolumeCommand.Relocate(inode, layoutVersion, from, to, replyTo, splits);
     }
   }
 

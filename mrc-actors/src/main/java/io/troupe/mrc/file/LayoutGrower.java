@@ -17,9 +17,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.placement.PartNumbers;
 import io.troupe.mrc.placement.SpanPlanner;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +38,7 @@ import java.util.stream.Stream;
  */
 record LayoutGrower(TruncateCoordinator file, Stores stores) {
   /** A slower store gets no part of the span. */
-  private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1_500);
+  static final Duration PROBE_TIMEOUT = Duration.ofMillis(1_500);
 
   /** Lists where a span could go. */
   interface Stores {
@@ -111,11 +113,13 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
     CompletionStage<Stream<SpanPlanner.Store>> all = completedFuture(Stream.empty());
     if (limits.maySpread()) {
       ReplicaLocationList layout = layoutOf(limits);
-      int others = 0;
-      for (SpanPlanner.Store store : stores.list(layout, request.redundancy())) {
-        if (layout.usesStore(store.id()) || others++ < 4 * SpanPlanner.WIDTH) {
-          all = all.thenCombine(probe(store), Stream::concat);
-        }
+      for (SpanPlanner.Store store :
+          new SpanPlanner(layout, stores.list(layout, request.redundancy())).shortlist()) {
+        all =
+            all.thenCombine(
+                probe(store)
+                    .thenCombine(canJoin(layout, store.id()), (s, can) -> s.filter(_ -> can)),
+                Stream::concat);
       }
     }
     return all.thenApply(Stream::toList);
@@ -128,8 +132,28 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
         .handle(
             (reply, _) ->
                 reply instanceof Result.Ok<Long>(Long free)
-                    ? Stream.of(new SpanPlanner.Store(s.id(), s.disks(), free, s.weight()))
+                    ? Stream.of(s.withFreeBytes(free))
                     : Stream.empty());
+  }
+
+  /** A part that has left a store leaves a redirect, and then a tombstone, under its id. */
+  private CompletionStage<Boolean> canJoin(ReplicaLocationList layout, OsdId store) {
+    if (layout.usesStore(store) || !PartNumbers.hasWrapped(layout)) {
+      return completedFuture(true);
+    }
+    OsdId part = PartNumbers.forGrowth(layout, store);
+    return PartSplitter.isIdle(file, part)
+        .thenCompose(
+            isIdle ->
+                !isIdle
+                    ? completedFuture(false)
+                    : file.peers()
+                        .<Result<ReplicaExtents>>askReplica(
+                            part,
+                            file.file(),
+                            r -> new ReplicaCommand.FindExtents(0, r, false),
+                            PROBE_TIMEOUT)
+                        .handle((reply, _) -> reply instanceof Result.Ok<ReplicaExtents>));
   }
 
   private CompletionStage<ReplicaLocationList> planAndFence(
@@ -139,9 +163,10 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
     long fixed = Math.max(written, limits.fixedBytes());
     long wanted = request.wantedBytes();
     ReplicaLocationList after = plan(before, probed, written, fixed, wanted);
-    // Only a client before release 0.4 writes beyond the end of a layout, and never of a spread
-    // one.
-    if (!after.isSpread() || (before.isSpread() && fixed >= before.placedBytes())) {
+    // Only a client before release 0.4 writes beyond the end of a layout, until growth has added
+    // a part. A split spreads a layout too, but sets no fence.
+    boolean mayBeOverrun = before.osds().stream().noneMatch(PartNumbers::isFromGrowth);
+    if (!after.isSpread() || (!mayBeOverrun && fixed >= before.placedBytes())) {
       return completedFuture(after);
     }
     return fence(before, fixed, request.repeatsWrite() ? wanted : 0)

@@ -5,10 +5,12 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.AttributesAndLayout;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -145,7 +147,7 @@ public record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime n
     tables.putWithoutRecall(tables.inode(inode).orElseThrow().locatedAt(layout));
   }
 
-  Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
+  Result<Done> relocate(long inode, int view, OsdId from, OsdId to, List<PartSplit> splits) {
     Optional<InodeRecord> retained = tables.retained(inode);
     Result<InodeRecord> found =
         retained.isPresent() ? Result.ok(retained.get()) : NamespaceReader.existing(tables, inode);
@@ -159,7 +161,7 @@ public record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime n
       return Result.failed(Errno.EAGAIN, "inode " + inode + " was migrated concurrently");
     }
     before
-        .map(x -> x.moved(from, to))
+        .map(x -> x.moved(from, to, splits))
         .ifPresent(
             moved -> {
               if (retained.isEmpty()) {

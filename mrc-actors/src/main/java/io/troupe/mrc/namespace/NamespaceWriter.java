@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
@@ -582,7 +583,7 @@ public final class NamespaceWriter {
    * Records that a file's data has migrated between OSDs. Fails with EAGAIN if the file is being
    * deleted on the source or its location version differs, and with ENOENT if it no longer exists.
    */
-  public Result<Done> relocate(long inode, int view, OsdId from, OsdId to) {
-    return sizes().relocate(inode, view, from, to);
+  public Result<Done> relocate(long inode, int view, OsdId from, OsdId to, List<PartSplit> splits) {
+    return sizes().relocate(inode, view, from, to, splits);
   }
 }

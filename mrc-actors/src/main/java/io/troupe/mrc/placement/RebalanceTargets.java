@@ -62,6 +62,27 @@ public final class RebalanceTargets {
         .toList();
   }
 
+  /**
+   * Returns the sets that may take a range of a file, with the space that the split may use. The
+   * source frees nothing until the end, so half is left to writers unless the source is losing a
+   * member.
+   */
+  public static List<Candidate> setsForSplit(PlacementCandidates candidates, ReplicaSet source) {
+    boolean isComplete =
+        source.keepers().members().stream()
+            .allMatch(
+                osd ->
+                    candidates
+                        .view()
+                        .service(osd)
+                        .filter(s -> s.online() && !s.drains())
+                        .isPresent());
+    double share = isComplete ? 0.5 : 0.9;
+    return sets(candidates, source, 0).stream()
+        .map(c -> new Candidate(c.osd(), (long) (c.freeBytes() * share), c.weight()))
+        .toList();
+  }
+
   /** Returns those of the policy's sites in which a set has a replica. */
   private static Set<String> sites(PlacementCandidates candidates, ReplicaSet set) {
     List<String> named = SiteList.inPlacement(candidates.placement()).names();

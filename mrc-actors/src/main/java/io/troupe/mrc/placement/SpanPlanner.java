@@ -2,7 +2,6 @@ package io.troupe.mrc.placement;
 
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.ReplicaLocationList.Span;
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import java.util.ArrayList;
@@ -21,8 +20,14 @@ public final class SpanPlanner {
   /** The stripe width of later spans, unless the volume's is greater. */
   public static final int WIDTH = 4;
 
-  /** Every size report rewrites the inode, whose layout thus stays below 6 KiB at this width. */
-  static final int MAX_SPANS = 256;
+  /** More than the replica sets of 360 full disks. The layout must fit in a message. */
+  static final int MAX_PARTS = 4096;
+
+  /** Every size report rewrites the inode, so only a file with many parts gets many spans. */
+  private static final int SPANS_PER_PART = 16;
+
+  private static final int MIN_SPAN_LIMIT = 256;
+  static final int MAX_SPANS = 4096;
 
   private static final int MAX_SPANS_PER_PLAN = 24;
 
@@ -36,14 +41,23 @@ public final class SpanPlanner {
    * An OSD or replica set that can take a span.
    *
    * @param disks the OSDs that each write goes to
+   * @param boundBytes the size from which it takes no new data
    */
-  public record Store(OsdId id, List<NodeId> disks, long freeBytes, double weight) {}
+  public record Store(
+      OsdId id, List<NodeId> disks, long freeBytes, double weight, long boundBytes) {
+    public Store withFreeBytes(long bytes) {
+      return new Store(id, disks, bytes, weight, boundBytes);
+    }
+  }
 
   private final ReplicaLocationList layout;
   private final List<Store> stores;
   private final long objectBytes;
   private final int width;
   private final List<OsdId> parts;
+
+  /** The last column of each store. */
+  private final Map<OsdId, Integer> columns = new HashMap<>();
 
   /** The objects that are placed on each disk, but not yet written. */
   private final Map<NodeId, Long> expected = new HashMap<>();
@@ -55,6 +69,22 @@ public final class SpanPlanner {
     this.objectBytes = layout.striping().objectSizeBytes();
     this.width = Math.max(WIDTH, layout.striping().width());
     this.parts = new ArrayList<>(layout.osds());
+    for (int column = 0; column < parts.size(); column++) {
+      columns.put(parts.get(column).store(), column);
+    }
+  }
+
+  /** Returns the stores that are worth asking for their free space. */
+  public List<Store> shortlist() {
+    List<Store> found = new ArrayList<>();
+    int used = 0;
+    int others = 0;
+    for (Store store : stores) {
+      if (columnOf(store) >= 0 ? used++ < 8 * width : others++ < 4 * WIDTH) {
+        found.add(store);
+      }
+    }
+    return found;
   }
 
   /**
@@ -76,11 +106,14 @@ public final class SpanPlanner {
     List<Span> spans = new ArrayList<>(layout.endingAt(start));
     for (int left = MAX_SPANS_PER_PLAN; start < wanted; left--) {
       Span next =
-          (spans.size() < MAX_SPANS
+          (spans.size()
+                      < Math.clamp((long) SPANS_PER_PART * parts.size(), MIN_SPAN_LIMIT, MAX_SPANS)
                   ? nextSpan(start, Math.ceilDiv(wanted - start, left))
                   : Optional.<Span>empty())
               .orElse(new Span(Math.max(wanted, start + start / 4), spans.getLast().columns()));
-      if (next.columns().equals(spans.getLast().columns())) {
+      // A spread file stays closed to older clients, because a split may be running.
+      if (next.columns().equals(spans.getLast().columns())
+          && (spans.size() > 1 || !layout.isSpread())) {
         spans.removeLast();
       }
       spans.add(next);
@@ -95,6 +128,8 @@ public final class SpanPlanner {
     long objects = Math.min(start, Math.max(MAX_DOUBLING_BYTES / objectBytes, start / 8));
     List<Store> chosen = choose(suitable(objects), start);
     for (Store store : chosen) {
+      long share = Math.max(MAX_DOUBLING_BYTES, store.boundBytes() / 2) / objectBytes;
+      objects = Math.min(objects, share * chosen.size());
       for (NodeId disk : store.disks()) {
         long sharers = chosen.stream().filter(other -> other.disks().contains(disk)).count();
         objects = Math.min(objects, room(store) / 2 * chosen.size() / sharers);
@@ -110,8 +145,7 @@ public final class SpanPlanner {
 
   /** Leaves out the stores that would make the span much shorter than the others allow. */
   private List<Store> suitable(long objects) {
-    List<Store> usable =
-        stores.stream().filter(s -> room(s) > 0 && mayUse(s, FileId.MAX_PART)).toList();
+    List<Store> usable = stores.stream().filter(s -> room(s) > 0 && mayUse(s, MAX_PARTS)).toList();
     double weight = usable.stream().mapToDouble(Store::weight).max().orElse(0);
     List<Store> preferred =
         usable.stream().filter(s -> s.weight() >= weight * MIN_RELATIVE_WEIGHT).toList();
@@ -120,42 +154,37 @@ public final class SpanPlanner {
   }
 
   /**
-   * A file has few parts, so it gets new ones only each time it has grown eightfold, or if too few
-   * of its stores are suitable. The last ones are kept for when none is.
+   * A file depends on all its parts, so it gets new ones only each time it has grown eightfold, or
+   * if too few of its stores are suitable.
    */
   private List<Store> choose(List<Store> suitable, long start) {
     long firstSpans = Math.max(1, start * objectBytes / ReplicaLocationList.FIRST_SPAN_BYTES);
     int doublings = Long.SIZE - 1 - Long.numberOfLeadingZeros(firstSpans);
-    int ordinary = FileId.MAX_PART - WIDTH;
+
     List<Store> chosen = new ArrayList<>();
-    add(chosen, suitable, width, Math.min(ordinary, WIDTH * (1 + doublings / 3)));
-    add(chosen, suitable, width, ordinary);
-    add(chosen, suitable, 1, FileId.MAX_PART);
+    add(chosen, suitable, width, layout.striping().width() + WIDTH * (1 + doublings / 3));
+    add(chosen, suitable, width, MAX_PARTS);
     return chosen;
   }
 
-  private void add(List<Store> chosen, List<Store> suitable, int count, int maxPart) {
+  private void add(List<Store> chosen, List<Store> suitable, int count, int maxParts) {
     for (Store store : suitable) {
-      if (chosen.size() < count && !chosen.contains(store) && mayUse(store, maxPart)) {
+      if (chosen.size() < count && !chosen.contains(store) && mayUse(store, maxParts)) {
         chosen.add(store);
         if (columnOf(store) < 0) {
-          parts.add(store.id().inPart(nextPart()));
+          columns.put(store.id(), parts.size());
+          parts.add(PartNumbers.forGrowth(layout, store.id()));
         }
       }
     }
   }
 
-  private boolean mayUse(Store store, int maxPart) {
-    return columnOf(store) >= 0 || (nextPart() <= maxPart && store.id().canNameParts());
-  }
-
-  /** The columns of the first span all have the number 0. */
-  private int nextPart() {
-    return parts.size() - layout.striping().width() + 1;
+  private boolean mayUse(Store store, int maxParts) {
+    return columnOf(store) >= 0 || (parts.size() < maxParts && store.id().canNameParts());
   }
 
   private int columnOf(Store store) {
-    return parts.stream().map(OsdId::store).toList().lastIndexOf(store.id());
+    return columns.getOrDefault(store.id(), -1);
   }
 
   private void expect(Store store, long objects) {

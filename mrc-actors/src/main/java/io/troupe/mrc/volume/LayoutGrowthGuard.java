@@ -50,7 +50,10 @@ final class LayoutGrowthGuard {
   }
 
   Result<LayoutGrowthLimits> limits(VolumeCommand.GetGrowthLimits c) {
-    return limits(namespace.describe(c.inode()), c.releases());
+    Result<AttributesAndLayout> live = namespace.describe(c.inode());
+    boolean isDeleted = live instanceof Result.Failed<?> f && f.errno() == Errno.ENOENT;
+    // A file that only snapshots have can still be split.
+    return limits(isDeleted ? namespace.describeRetained(c.inode()) : live, c.releases());
   }
 
   private Result<LayoutGrowthLimits> limits(Result<AttributesAndLayout> found, boolean releases) {

@@ -477,7 +477,7 @@ final class MetadataPartitionServer {
           // Synced, because the source OSD is about to forget the file.
           change(
               QueuedMetadataChange.<Done>reclaiming(
-                      n -> n.relocate(c.inode(), c.view(), c.from(), c.to()),
+                      n -> n.relocate(c.inode(), c.view(), c.from(), c.to(), c.splits()),
                       result ->
                           c.replyTo()
                               .tell(

@@ -190,8 +190,9 @@ final class FileCoreSim {
           .tell(
               Result.ok(
                   osd.equals(SOURCE) && copiedAt != Long.MAX_VALUE
-                      ? new FileMigrationProgress(Optional.of(TARGET), now >= copiedAt, 0)
-                      : new FileMigrationProgress(Optional.empty(), false, 0)));
+                      ? new FileMigrationProgress(
+                          Optional.of(TARGET), now >= copiedAt, 0, List.of())
+                      : new FileMigrationProgress(Optional.empty(), false, 0, List.of())));
     } else {
       isTruncated = true;
       ((ReplicaCommand.Truncate) command).replyTo().tell(Result.ok(Done.DONE));

@@ -185,9 +185,10 @@ final class FileEntityTest {
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
     assertThat(asked.to()).isEmpty();
-    asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.of(to), true, 0)));
+    asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.of(to), true, 0, List.of())));
     VolumeCommand.Relocate r = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
-    assertThat(r).isEqualTo(new VolumeCommand.Relocate(file.inode(), 1, FIRST, to, r.replyTo()));
+    assertThat(r)
+        .isEqualTo(new VolumeCommand.Relocate(file.inode(), 1, FIRST, to, r.replyTo(), List.of()));
     r.replyTo().tell(commit);
     osd.expectMessage(MrcNodeFixture.TIMEOUT, commit);
   }
@@ -222,7 +223,9 @@ final class FileEntityTest {
     entity.tell(new FileCommand.Moved(FIRST, osd.ref()));
     describe(described(0, 0));
     ReplicaCommand.Move asked = (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
-    asked.replyTo().tell(Result.ok(new FileMigrationProgress(Optional.empty(), false, 0)));
+    asked
+        .replyTo()
+        .tell(Result.ok(new FileMigrationProgress(Optional.empty(), false, 0, List.of())));
 
     assertThat(osd.receiveMessage(MrcNodeFixture.TIMEOUT)).isInstanceOf(Result.Failed.class);
     expectNoOtherVolumeCommand();

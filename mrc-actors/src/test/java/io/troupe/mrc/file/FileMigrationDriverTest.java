@@ -57,7 +57,7 @@ final class FileMigrationDriverTest {
   private static final OsdId LARGE = new OsdId(new UUID(7, 2));
   private static final OsdId SMALL = new OsdId(new UUID(7, 3));
   private static final FileMigrationProgress NOTHING =
-      new FileMigrationProgress(Optional.empty(), false, 0);
+      new FileMigrationProgress(Optional.empty(), false, 0, List.of());
   private static final long SIZE = 3L << 30;
 
   @TempDir static Path dir;
@@ -181,9 +181,15 @@ final class FileMigrationDriverTest {
     CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
     describe(1, SOURCE);
     expectMove(SOURCE, Optional.empty(), NOTHING);
-    expectMove(LARGE, Optional.empty(), new FileMigrationProgress(Optional.of(SOURCE), true, 0));
+    expectMove(
+        LARGE,
+        Optional.empty(),
+        new FileMigrationProgress(Optional.of(SOURCE), true, 0, List.of()));
     expectMove(SMALL, Optional.empty(), NOTHING);
-    expectMove(SOURCE, Optional.of(SMALL), new FileMigrationProgress(Optional.of(SMALL), false, 5));
+    expectMove(
+        SOURCE,
+        Optional.of(SMALL),
+        new FileMigrationProgress(Optional.of(SMALL), false, 5, List.of()));
 
     assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 0, 5)));
   }
@@ -193,10 +199,14 @@ final class FileMigrationDriverTest {
     publishView(true, 1L << 40, 1L << 40);
     CompletableFuture<Result<ReplicasStatus>> answer = oneCopy();
     describe(4, SOURCE);
-    expectMove(SOURCE, Optional.empty(), new FileMigrationProgress(Optional.of(SMALL), true, 5));
+    expectMove(
+        SOURCE,
+        Optional.empty(),
+        new FileMigrationProgress(Optional.of(SMALL), true, 5, List.of()));
     VolumeCommand.Relocate noted = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
     assertThat(noted)
-        .isEqualTo(new VolumeCommand.Relocate(FILE.inode(), 4, SOURCE, SMALL, noted.replyTo()));
+        .isEqualTo(
+            new VolumeCommand.Relocate(FILE.inode(), 4, SOURCE, SMALL, noted.replyTo(), List.of()));
     noted.replyTo().tell(Result.ok(new FileLocationUpdateAck(true)));
     describe(5, SMALL);
 
@@ -246,7 +256,10 @@ final class FileMigrationDriverTest {
     describe(1, SOURCE);
     expectMove(SOURCE, Optional.empty(), NOTHING);
     expectMove(SMALL, Optional.empty(), NOTHING);
-    expectMove(SOURCE, Optional.of(SMALL), new FileMigrationProgress(Optional.of(SMALL), false, 5));
+    expectMove(
+        SOURCE,
+        Optional.of(SMALL),
+        new FileMigrationProgress(Optional.of(SMALL), false, 5, List.of()));
 
     assertThat(answer.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 0, 5)));
   }

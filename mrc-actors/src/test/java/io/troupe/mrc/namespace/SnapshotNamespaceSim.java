@@ -275,7 +275,7 @@ final class SnapshotNamespaceSim {
     OsdId from = before.first().osds().getFirst();
     OsdId to = OSDS.get(1 - OSDS.indexOf(from));
     Function<NamespaceWriter, Result<Done>> move =
-        n -> n.relocate(inode, before.version(), from, to);
+        n -> n.relocate(inode, before.version(), from, to, List.of());
     if (isLive(inode)) {
       assertThat(change(move)).isPresent();
     } else if (isInSnapshot(inode)) {
@@ -283,7 +283,7 @@ final class SnapshotNamespaceSim {
     } else {
       return;
     }
-    locations.put(inode, before.moved(from, to));
+    locations.put(inode, before.moved(from, to, List.of()));
   }
 
   // ---- snapshots

@@ -2,6 +2,7 @@ package io.troupe.mrc.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ReplicaSetBound;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.ReplicaLocationList;
@@ -33,7 +34,10 @@ final class SpanPlannerTest {
 
   private static List<SpanPlanner.Store> stores(long[] freeMib) {
     return IntStream.range(0, freeMib.length)
-        .mapToObj(i -> new SpanPlanner.Store(osd(i), List.of(osd(i).node()), freeMib[i] * MIB, 1))
+        .mapToObj(
+            i ->
+                new SpanPlanner.Store(
+                    osd(i), List.of(osd(i).node()), freeMib[i] * MIB, 1, Long.MAX_VALUE))
         .toList();
   }
 
@@ -57,6 +61,44 @@ final class SpanPlannerTest {
   }
 
   @Test
+  void oneFileFills360DisksWithoutOversizedSets() {
+    long diskBytes = 20L << 40;
+    long bound = ReplicaSetBound.ofDisk(diskBytes);
+    long[] sets = new long[120 * ReplicaSetBound.SETS_PER_DISK];
+    long[] triples = new long[120];
+    Random random = new Random(1);
+    ReplicaLocationList layout = newFile(OsdId.ofSet(1));
+    while (layout.placedBytes() < 0.97 * 120 * diskBytes) {
+      List<SpanPlanner.Store> open =
+          random
+              .ints(2_000, 0, sets.length)
+              .distinct()
+              .filter(i -> sets[i] < bound)
+              .limit(24)
+              .mapToObj(
+                  i ->
+                      new SpanPlanner.Store(
+                          OsdId.ofSet(i + 1),
+                          List.of(osd(i % 120).node()),
+                          diskBytes - triples[i % 120],
+                          1,
+                          bound))
+              .toList();
+      long end = layout.placedBytes();
+      layout = new SpanPlanner(layout, open).plan(end, end, 0);
+      for (int column : layout.spans().getLast().columns()) {
+        OsdId part = layout.osds().get(column);
+        long bytes = layout.bytesOn(part, end, layout.placedBytes());
+        sets[part.set() - 1] += bytes;
+        triples[(part.set() - 1) % 120] += bytes;
+      }
+    }
+
+    assertThat(Arrays.stream(sets).max().orElseThrow()).isLessThan(2 * bound);
+    assertThat(Arrays.stream(triples).max().orElseThrow()).isLessThanOrEqualTo(diskBytes);
+  }
+
+  @Test
   void growthMovesNoObjectAndStaysBounded() {
     List<SpanPlanner.Store> stores =
         new ArrayList<>(stores(LongStream.range(0, 60).map(_ -> 20L << 20).toArray()));
@@ -72,9 +114,7 @@ final class SpanPlannerTest {
     }
 
     assertThat(layout.spans()).hasSizeLessThanOrEqualTo(SpanPlanner.MAX_SPANS);
-    assertThat(layout.osds().stream().map(OsdId::part))
-        .doesNotHaveDuplicates()
-        .hasSizeBetween(20, FileId.MAX_PART + 1);
+    assertThat(layout.osds()).doesNotHaveDuplicates().hasSizeBetween(20, stores.size());
   }
 
   @Test
@@ -82,7 +122,8 @@ final class SpanPlannerTest {
     List<NodeId> disks = List.of(osd(0).node(), osd(1).node());
     List<SpanPlanner.Store> sets =
         IntStream.rangeClosed(1, 4)
-            .mapToObj(i -> new SpanPlanner.Store(OsdId.ofSet(i), disks, 156 * MIB, 1))
+            .mapToObj(
+                i -> new SpanPlanner.Store(OsdId.ofSet(i), disks, 156 * MIB, 1, Long.MAX_VALUE))
             .toList();
 
     ReplicaLocationList layout =

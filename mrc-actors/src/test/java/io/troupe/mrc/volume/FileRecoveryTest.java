@@ -123,7 +123,7 @@ final class FileRecoveryTest {
 
     crashAndRecover();
 
-    answerMove(Result.ok(new FileMigrationProgress(Optional.of(TARGET), true, 9)));
+    answerMove(Result.ok(new FileMigrationProgress(Optional.of(TARGET), true, 9, List.of())));
     awaitStored(state -> state.migration().isEmpty());
     assertThat(stored().layout().orElseThrow().first().osds()).containsExactly(TARGET);
     assertThat(wakeUps()).isEmpty();
@@ -145,7 +145,7 @@ final class FileRecoveryTest {
     node.draining(SOURCE, TARGET);
     TestProbe<Result<ReplicasStatus>> caller = node.probe();
     file.tell(new FileCommand.SetReplicas(1, caller.ref()));
-    answerMove(Result.ok(new FileMigrationProgress(Optional.of(TARGET), false, 5)));
+    answerMove(Result.ok(new FileMigrationProgress(Optional.of(TARGET), false, 5, List.of())));
     caller.expectMessage(MrcNodeFixture.TIMEOUT, Result.ok(new ReplicasStatus(1, 0, 5)));
     assertThat(stored().migration()).hasValue(1);
     assertThat(wakeUps()).containsExactly(FileEntity.Resume.MIGRATION);

@@ -199,21 +199,21 @@ final class PartitionOpenFileTrackerTest {
 
     assertThat(
             volume.<FileLocationUpdateAck>askOk(
-                r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
+                r -> new VolumeCommand.Relocate(a, before.version(), from, to, r, List.of())))
         .isEqualTo(new FileLocationUpdateAck(true));
-    assertThat(located(a)).isEqualTo(before.moved(from, to));
+    assertThat(located(a)).isEqualTo(before.moved(from, to, List.of()));
     clients.close(a, session);
     assertThat(
             volume.<FileLocationUpdateAck>askOk(
-                r -> new VolumeCommand.Relocate(a, before.version(), from, to, r)))
+                r -> new VolumeCommand.Relocate(a, before.version(), from, to, r, List.of())))
         .isEqualTo(new FileLocationUpdateAck(false));
-    assertThat(located(a)).isEqualTo(before.moved(from, to));
+    assertThat(located(a)).isEqualTo(before.moved(from, to, List.of()));
 
     clients.unlink("a");
     volume.<FileLocationUpdateAck>assertRefused(
-        Errno.ENOENT, r -> new VolumeCommand.Relocate(a, before.version(), from, to, r));
+        Errno.ENOENT, r -> new VolumeCommand.Relocate(a, before.version(), from, to, r, List.of()));
     volume.<FileLocationUpdateAck>assertRefused(
-        Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, 9, to, from, r));
+        Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, 9, to, from, r, List.of()));
   }
 
   @Test
@@ -223,12 +223,13 @@ final class PartitionOpenFileTrackerTest {
     int view = before.version();
     OsdId home = before.first().osds().getFirst();
     OsdId other = OsdId.ofSet(7);
-    volume.<FileLocationUpdateAck>askOk(r -> new VolumeCommand.Relocate(a, view, home, other, r));
     volume.<FileLocationUpdateAck>askOk(
-        r -> new VolumeCommand.Relocate(a, view + 1, other, home, r));
+        r -> new VolumeCommand.Relocate(a, view, home, other, r, List.of()));
+    volume.<FileLocationUpdateAck>askOk(
+        r -> new VolumeCommand.Relocate(a, view + 1, other, home, r, List.of()));
 
     volume.<FileLocationUpdateAck>assertRefused(
-        Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, view, home, other, r));
+        Errno.EAGAIN, r -> new VolumeCommand.Relocate(a, view, home, other, r, List.of()));
 
     assertThat(located(a).first().osds()).containsExactly(home);
   }

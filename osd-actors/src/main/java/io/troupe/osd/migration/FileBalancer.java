@@ -175,9 +175,6 @@ public final class FileBalancer {
 
       @Override
       public Optional<FileMover.Request> select(IndexedFile file) {
-        if (file.bytes() > Math.max(bound, store.bytes() / 2)) {
-          return Optional.empty(); // the rest of the set is cheaper to move
-        }
         leftBytes -= file.bytes();
         return Optional.of(() -> environment.move(file, store.id(), Optional.empty()));
       }

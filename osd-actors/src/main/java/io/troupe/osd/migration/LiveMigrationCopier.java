@@ -2,6 +2,7 @@ package io.troupe.osd.migration;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.OsdId;
 import io.troupe.osd.store.MigrationBlockReader;
 import io.troupe.osd.store.MigrationState;
 import io.troupe.osd.store.ObjectStoreException;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /**
  * One attempt to make the target's copy of a file equal to the source's while clients change it. A
@@ -28,8 +30,8 @@ import java.util.OptionalLong;
 final class LiveMigrationCopier {
   /** The migration that this attempt belongs to. */
   interface Owner {
-    /** Sends a request to the target; {@link #onReply} follows. */
-    void ask(OutgoingMigrationRequest migrationRequest);
+    /** Sends a request to each target; {@link #onReply} follows. */
+    void ask(Function<OsdId, OutgoingMigrationRequest> request);
 
     /** The attempt has come closer to its end. Keeping up with clients does not count. */
     void progressed();
@@ -78,7 +80,7 @@ final class LiveMigrationCopier {
   private int pacing;
 
   private Optional<OutgoingMigrationRequest> pendingRequest = Optional.empty();
-  private OptionalLong incarnation = OptionalLong.empty();
+  private final Map<OsdId, Long> incarnations = new HashMap<>();
   private boolean started;
   private boolean cursorBacksOff;
   private boolean changesBackOff;
@@ -187,7 +189,11 @@ final class LiveMigrationCopier {
       }
       if (truncate.isPresent()) {
         if (inFlight.isEmpty() && mayAsk()) {
-          ask(truncate.get());
+          OutgoingMigrationRequest.Truncate t = truncate.get();
+          ask(
+              to ->
+                  new OutgoingMigrationRequest.Truncate(
+                      to, t.epoch(), t.sizeBytes(), t.location()));
         }
       } else if (cursor.isAtEnd() && cursorTransfers + pacing == 0) {
         finish();
@@ -246,7 +252,7 @@ final class LiveMigrationCopier {
       owner.complete();
     } else if (!hasSynced || (paused && queue.lag() == 0 && hasAllVersions)) {
       syncCoversAll = queue.lag() == 0;
-      ask(new OutgoingMigrationRequest.Sync(target.to()));
+      ask(OutgoingMigrationRequest.Sync::new);
     }
   }
 
@@ -265,9 +271,9 @@ final class LiveMigrationCopier {
     return pendingRequest.isEmpty() && !changesBackOff;
   }
 
-  private void ask(OutgoingMigrationRequest migrationRequest) {
-    pendingRequest = Optional.of(migrationRequest);
-    owner.ask(migrationRequest);
+  private void ask(Function<OsdId, OutgoingMigrationRequest> request) {
+    pendingRequest = Optional.of(request.apply(target.to()));
+    owner.ask(request);
   }
 
   private void pause() {
@@ -328,7 +334,7 @@ final class LiveMigrationCopier {
     inFlight.remove(object);
     cursorTransfers -= change.isEmpty() ? 1 : 0;
     switch (result) {
-      case Result.Ok<Long>(Long by) when hasRestarted(by) ->
+      case Result.Ok<Long>(Long by) when hasRestarted(target.targetOf(object), by) ->
           owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ when change.isPresent() -> {
         queue.acknowledge(change.get());
@@ -349,7 +355,8 @@ final class LiveMigrationCopier {
     }
   }
 
-  void onReply(Result<Long> result) {
+  /** Handles the replies of all targets. The result is a failure if any of them is. */
+  void onReply(Result<Long> result, Map<OsdId, Result<Long>> replies) {
     boolean isSync = pendingRequest.orElseThrow() instanceof OutgoingMigrationRequest.Sync;
     pendingRequest = Optional.empty();
     switch (result) {
@@ -357,7 +364,9 @@ final class LiveMigrationCopier {
         queue.acknowledgeTruncate();
         stalledMillis = 0;
       }
-      case Result.Ok<Long>(Long by) when hasRestarted(by) ->
+      case Result.Ok<Long> _
+          when replies.entrySet().stream()
+              .anyMatch(e -> hasRestarted(e.getKey(), e.getValue().orThrow())) ->
           owner.restart("the target OSD restarted");
       case Result.Ok<Long> _ -> {
         hasSynced = true;
@@ -384,11 +393,8 @@ final class LiveMigrationCopier {
     }
   }
 
-  private boolean hasRestarted(long current) {
-    if (incarnation.isEmpty()) {
-      incarnation = OptionalLong.of(current);
-    }
-    return current != incarnation.getAsLong()
+  private boolean hasRestarted(OsdId osd, long current) {
+    return current != incarnations.computeIfAbsent(osd, _ -> current)
         && rules.isEnabled(MigrationSafetyRules.Rule.COMPARE_INCARNATIONS);
   }
 

@@ -2,6 +2,7 @@ package io.troupe.osd.migration;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
@@ -10,16 +11,20 @@ import io.troupe.actors.replica.MigrationSourceOsd;
 import io.troupe.actors.stream.AppendOffsetAllocator;
 import io.troupe.actors.time.Backoff;
 import io.troupe.osd.store.MigrationState;
+import io.troupe.osd.store.MigrationTargets;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.VersionId;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * the switch, the migration restarts under a new number; if it makes no progress, it is aborted.
  * After the switch this OSD redirects clients, until the MRC knows the new location and no client
  * uses the old one.
+ *
+ * <p>A split has several {@link MigrationTargets}. Each step then waits for all of them, and the
+ * one switch covers them all.
  *
  * <p>This is a pure state machine without threads, clocks, actors or I/O. Tickets identify stale
  * replies.
@@ -157,8 +165,10 @@ public final class MigrationStateMachine {
   private Backoff backoff = INITIAL_BACKOFF;
   private long tickets;
 
-  /** The ticket of the outstanding request. */
-  private long pendingTicket;
+  /** The targets that have yet to answer the outstanding request, by ticket. */
+  private final Map<Long, OsdId> pending = new HashMap<>();
+
+  private final Map<OsdId, Result<Long>> replies = new LinkedHashMap<>();
 
   /** The current attempt, in the phases RECEIVING, COPYING and LEAVING. */
   private @Nullable LiveMigrationCopier mirror;
@@ -189,27 +199,28 @@ public final class MigrationStateMachine {
     switch (effects.migrationState()) {
       case MigrationState.Local h -> {}
       case MigrationState.Incoming c -> {}
-      case MigrationState.Outgoing g -> start(g.to());
+      case MigrationState.Outgoing g -> start(g.to(), g.splits());
       case MigrationState.Migrated g -> transferOwnership(g);
     }
   }
 
   /** Starts a migration to the given OSD. Has no effect if one is already running. */
-  public void move(OsdId to) {
+  public void move(OsdId to, List<PartSplit> splits) {
     if (phase == Phase.IDLE && effects.migrationState() instanceof MigrationState.Local && !ended) {
       failure = Optional.empty();
-      start(to);
+      start(to, splits);
     }
   }
 
   /** Returns the target of the running or completed migration. */
   public Optional<OsdId> target() {
-    return switch (effects.migrationState()) {
-      case MigrationState.Outgoing g -> Optional.of(g.to());
-      case MigrationState.Migrated g -> Optional.of(g.to());
-      case MigrationState.Local h -> Optional.empty();
-      case MigrationState.Incoming c -> Optional.empty();
-    };
+    return effects.migrationState() instanceof MigrationTargets t
+        ? Optional.of(t.to())
+        : Optional.empty();
+  }
+
+  private MigrationTargets targets() {
+    return (MigrationTargets) effects.migrationState();
   }
 
   /** Whether the target serves the file, so that clients may be redirected to it. */
@@ -289,8 +300,7 @@ public final class MigrationStateMachine {
    * @return true if it may be deleted now; otherwise {@link MigrationEffects#mayDelete} follows
    */
   public boolean prepareDelete() {
-    Optional<OsdId> to = target();
-    if (to.isEmpty() || !rules.isEnabled(MigrationSafetyRules.Rule.DELETE_BOTH)) {
+    if (target().isEmpty() || !rules.isEnabled(MigrationSafetyRules.Rule.DELETE_BOTH)) {
       return true;
     }
     if (phase == Phase.DELETING) {
@@ -299,9 +309,10 @@ public final class MigrationStateMachine {
     mirror = null;
     phase = Phase.DELETING;
     ask(
-        effects.migrationState() instanceof MigrationState.Migrated
-            ? new OutgoingMigrationRequest.Delete(to.get())
-            : new OutgoingMigrationRequest.Discard(to.get(), effects.migrationState().number()));
+        to ->
+            effects.migrationState() instanceof MigrationState.Migrated
+                ? new OutgoingMigrationRequest.Delete(to)
+                : new OutgoingMigrationRequest.Discard(to, effects.migrationState().number()));
     return false;
   }
 
@@ -329,8 +340,9 @@ public final class MigrationStateMachine {
       mirror = new LiveMigrationCopier(effects, new MirrorOwner(), rules, ++tickets, g);
       enter(Phase.RECEIVING);
       ask(
-          new OutgoingMigrationRequest.PrepareTarget(
-              g.to(), g.number(), effects.truncateEpoch(), effects.newestSnapshot()));
+          to ->
+              new OutgoingMigrationRequest.PrepareTarget(
+                  to, g.number(), effects.truncateEpoch(), effects.newestSnapshot()));
     } else if (phase == Phase.ENDING) {
       aborting = Optional.empty();
       phase = Phase.IDLE;
@@ -363,12 +375,13 @@ public final class MigrationStateMachine {
 
   // ---- copying
 
-  private void start(OsdId to) {
+  private void start(OsdId to, List<PartSplit> splits) {
     aborting = Optional.empty();
     copiedBytes = 0;
     phase = Phase.NOTING;
-    next = () -> start(to);
-    effects.commitState(new MigrationState.Outgoing(effects.migrationState().number() + 1, to));
+    next = () -> start(to, splits);
+    effects.commitState(
+        new MigrationState.Outgoing(effects.migrationState().number() + 1, to, splits));
   }
 
   /** Enters a phase in which the timer ticks. */
@@ -405,12 +418,12 @@ public final class MigrationStateMachine {
     if (timesOutAfter(backoff.delay())) {
       return;
     }
-    OsdId to = target().orElseThrow();
-    backOff(() -> start(to));
+    MigrationTargets targets = targets();
+    backOff(() -> start(targets.to(), targets.splits()));
   }
 
   private void backOff(Runnable then) {
-    pendingTicket = ++tickets; // invalidates the outstanding request
+    pending.clear(); // invalidates the outstanding request
     phase = Phase.RESTING;
     next = then;
     effects.wakeAfter(backoff.delay());
@@ -460,8 +473,8 @@ public final class MigrationStateMachine {
 
   private final class MirrorOwner implements LiveMigrationCopier.Owner {
     @Override
-    public void ask(OutgoingMigrationRequest migrationRequest) {
-      MigrationStateMachine.this.ask(migrationRequest);
+    public void ask(Function<OsdId, OutgoingMigrationRequest> request) {
+      MigrationStateMachine.this.ask(request);
     }
 
     @Override
@@ -499,12 +512,18 @@ public final class MigrationStateMachine {
     phase = Phase.LEAVING;
     effects.commitSwitch(
         new MigrationState.Migrated(
-            effects.migrationState().number(), target().orElseThrow(), effects.synced(), false));
+            effects.migrationState().number(),
+            target().orElseThrow(),
+            effects.synced(),
+            false,
+            targets().splits()));
   }
 
   /** Aborts the migration and keeps the cause for status queries. */
   private void abortMigration(Result.Failed<Long> why) {
-    String detail = "cannot move the data to OSD " + target().orElseThrow() + ": " + why.detail();
+    List<String> stores = targets().all().stream().map(to -> to.store().toString()).toList();
+    String detail =
+        "cannot move the data to OSD " + String.join(", ", stores) + ": " + why.detail();
     failure = Optional.of(new Result.Failed<>(why.errno(), detail));
     aborting = failure;
     mirror = null;
@@ -514,32 +533,43 @@ public final class MigrationStateMachine {
 
   private void discard() {
     phase = Phase.DISCARDING;
-    ask(
-        new OutgoingMigrationRequest.Discard(
-            target().orElseThrow(), effects.migrationState().number()));
+    ask(to -> new OutgoingMigrationRequest.Discard(to, effects.migrationState().number()));
   }
 
   // ---- replies
 
-  private void ask(OutgoingMigrationRequest migrationRequest) {
+  private void ask(Function<OsdId, OutgoingMigrationRequest> request) {
+    ask(targets().all(), request);
+  }
+
+  private void ask(List<OsdId> targets, Function<OsdId, OutgoingMigrationRequest> request) {
     if (!ended) {
-      pendingTicket = ++tickets;
-      effects.ask(pendingTicket, migrationRequest);
+      pending.clear();
+      replies.clear();
+      for (OsdId to : targets) {
+        pending.put(++tickets, to);
+        effects.ask(tickets, request.apply(to));
+      }
     }
   }
 
   /**
    * Handles the reply to a request, or its timeout.
    *
-   * @param result the target's incarnation, if the request asked for it
+   * @param reply the target's incarnation, if the request asked for it
    */
-  public void onReply(long ticket, Result<Long> result) {
-    if (ticket != pendingTicket || ended) {
+  public void onReply(long ticket, Result<Long> reply) {
+    OsdId sender = pending.remove(ticket);
+    if (sender == null || ended) {
       return;
     }
-    pendingTicket = ++tickets; // ignores a duplicate reply
+    replies.put(sender, reply);
+    if (!pending.isEmpty()) {
+      return;
+    }
+    Result<Long> result = replies.values().stream().reduce(reply, MigrationStateMachine::worse);
     if (phase == Phase.COPYING && mirror != null) {
-      mirror.onReply(result);
+      mirror.onReply(result, replies);
       advance();
     } else if (result instanceof Result.Ok<Long>(Long incarnation)) {
       backoff = phase == Phase.TELLING ? backoff : INITIAL_BACKOFF;
@@ -547,6 +577,12 @@ public final class MigrationStateMachine {
     } else if (result instanceof Result.Failed<Long> f) {
       failed(f);
     }
+  }
+
+  /** A failure that asks for a retry must not hide one that ends the attempt. */
+  private static Result<Long> worse(Result<Long> one, Result<Long> other) {
+    boolean isFinal = one instanceof Result.Failed<Long> f && !TRANSIENT_ERRORS.contains(f.errno());
+    return isFinal || other instanceof Result.Ok<Long> ? one : other;
   }
 
   private void succeeded(long incarnation) {
@@ -613,19 +649,20 @@ public final class MigrationStateMachine {
     }
     phase = Phase.KEEPING;
     ask(
-        new OutgoingMigrationRequest.TakeOwnership(
-            migrated.to(),
-            migrated.number(),
-            effects.truncateEpoch(),
-            effects.appendReservations(),
-            migrated.last(),
-            effects.formerOsds(),
-            effects.fences()));
+        to ->
+            new OutgoingMigrationRequest.TakeOwnership(
+                to,
+                migrated.number(),
+                effects.truncateEpoch(),
+                effects.appendReservations(),
+                migrated.last(),
+                effects.formerOsds(),
+                effects.fences()));
   }
 
   private void notifyMrc() {
     phase = Phase.TELLING;
-    ask(new OutgoingMigrationRequest.NotifyMrc(target().orElseThrow()));
+    ask(List.of(targets().to()), OutgoingMigrationRequest.NotifyMrc::new);
   }
 
   /** Commits that the MRC knows the new location. The file then no longer depends on this OSD. */

@@ -112,13 +112,13 @@ public final class MigrationClient {
     }
     Optional<StreamEndpoint> endpoint =
         w.entities()
-            .nodeOf(to)
+            .nodeOf(to.store())
             .flatMap(w.dirViewCache().view()::service)
             .filter(RegisteredNode::online)
             .flatMap(s -> s.record().stream());
     return endpoint.isEmpty()
         ? CompletableFuture.completedFuture(
-            Result.failed(Errno.ETIMEDOUT, "OSD " + to + " is offline"))
+            Result.failed(Errno.ETIMEDOUT, "OSD " + to.store() + " is offline"))
         : w.streams()
             .transfer(endpoint.get(), request.inSet(to.set()), memory, TRANSFER_TIMEOUT)
             .thenApply(MigrationClient::masterChangeAsBusy);
@@ -152,7 +152,8 @@ public final class MigrationClient {
         transfer(
                 from.to(),
                 new ObjectRequest.Read(
-                    task.request().target(), task.request().extent(), Optional.empty()),
+                        task.request().target(), task.request().extent(), Optional.empty())
+                    .inPart(from.to().part()),
                 memory)
             .exceptionally(e -> Result.failed(Errno.EIO, String.valueOf(e.getMessage())))
             .thenAccept(
@@ -291,10 +292,12 @@ public final class MigrationClient {
     if (w == null) {
       return CompletableFuture.completedFuture(unconnected());
     }
-    CompletionStage<Result<T>> remoteCall = w.entities().ask(osd, file, command, REQUEST_TIMEOUT);
+    CompletionStage<Result<T>> remoteCall =
+        w.entities().ask(osd, file.whole(), command, REQUEST_TIMEOUT);
     return remoteCall
         .thenApply(result -> result.map(answer))
-        .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "OSD " + osd + " does not answer"));
+        .exceptionally(
+            e -> Result.failed(Errno.ETIMEDOUT, "OSD " + osd.store() + " does not answer"));
   }
 
   private static long done(Done done) {
@@ -304,8 +307,8 @@ public final class MigrationClient {
   /** Sends a migration request. A decommissioned target counts as having no data. */
   CompletionStage<Result<Long>> ask(
       ReplicaEntity.MigrationContext migrationContext, OutgoingMigrationRequest migrationRequest) {
-    OsdId localOsd = migrationContext.osd();
     FileId file = migrationContext.file();
+    OsdId localOsd = migrationContext.osd().inPart(file.part());
     return switch (migrationRequest) {
       case OutgoingMigrationRequest.PrepareTarget q when isInReplayGrace(migrationContext) ->
           CompletableFuture.completedFuture(
@@ -315,7 +318,7 @@ public final class MigrationClient {
       case OutgoingMigrationRequest.PrepareTarget q ->
           isDecommissioned(q.to())
               ? CompletableFuture.completedFuture(
-                  Result.failed(Errno.EIO, "OSD " + q.to() + " was decommissioned"))
+                  Result.failed(Errno.EIO, "OSD " + q.to().store() + " was decommissioned"))
               : ask(
                   q.to(),
                   file,
@@ -374,7 +377,7 @@ public final class MigrationClient {
 
   private boolean isDecommissioned(OsdId osd) {
     Transports w = transports;
-    return w != null && !osd.isSet() && w.dirViewCache().isDecommissioned(osd.node());
+    return w != null && !osd.isSet() && w.dirViewCache().isDecommissioned(osd.store().node());
   }
 
   private CompletionStage<Result<Long>> notifyMrc(OsdId localOsd, FileId file) {
@@ -386,11 +389,7 @@ public final class MigrationClient {
       return checkVolumeRemoved(w.dirViewCache(), file);
     }
     CompletionStage<Result<FileLocationUpdateAck>> remoteCall =
-        w.entities()
-            .ask(
-                file.whole(),
-                r -> new FileCommand.Moved(localOsd.inPart(file.part()), r),
-                REQUEST_TIMEOUT);
+        w.entities().ask(file.whole(), r -> new FileCommand.Moved(localOsd, r), REQUEST_TIMEOUT);
     return remoteCall
         .thenApply(result -> result.map(ack -> ack.isOpen() ? MigrationStateMachine.OPEN : 0L))
         .exceptionally(e -> Result.failed(Errno.ETIMEDOUT, "the MRC does not answer"));
@@ -414,13 +413,13 @@ public final class MigrationClient {
   }
 
   /** Forwards an integrity check to the OSD that now has the data. */
-  void check(OsdId to, FileId file, ReplicaCommand.FindExtents remoteCall) {
+  void check(MigrationState.Migrated where, FileId file, ReplicaCommand.FindExtents remoteCall) {
     var unused =
         this.<ReplicaExtents, ReplicaExtents>ask(
-                to,
+                where.targetOf(remoteCall.fromObject()),
                 file,
                 r -> new ReplicaCommand.FindExtents(remoteCall.fromObject(), r, true),
-                e -> e)
+                e -> e.below(where.endOfRange(remoteCall.fromObject())))
             .thenAccept(remoteCall.replyTo()::tell);
   }
 
@@ -440,28 +439,7 @@ public final class MigrationClient {
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
           forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r, false));
-      case ReplicaRequest.Sync s ->
-          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.SyncOfFormerOsd _,
-          ReplicaRequest.TrimVersions _,
-          ReplicaRequest.ReceiveVersions _,
-          ReplicaRequest.FindSnapshotExtents _,
-          ReplicaRequest.RuleOutTruncate _,
-          ReplicaRequest.Fence _,
-          ReplicaRequest.CommitFence _,
-          ReplicaRequest.GetSyncedEnd _ ->
-          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.Delete d ->
-          throw new IllegalArgumentException(
-              "a delete cannot just be forwarded: it must also run on the migration's source OSD");
-      case ReplicaRequest.Move m ->
-          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.PrepareTarget r ->
-          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.TakeOwnership k ->
-          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
-      case ReplicaRequest.Discard d ->
-          throw new IllegalArgumentException("this request cannot be forwarded to another OSD");
+      default -> throw new IllegalArgumentException("cannot be forwarded: " + request);
     }
   }
 

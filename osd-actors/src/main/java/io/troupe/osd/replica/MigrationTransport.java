@@ -51,7 +51,8 @@ interface MigrationTransport {
 
     /** The request that reproduces a range at the target. */
     ObjectRequest request(FileId file, MigrationBlockReader.Range range) {
-      ObjectTarget copy = new ObjectTarget.Migration(file, 0, truncateEpoch, attempt);
+      ObjectTarget copy =
+          new ObjectTarget.Migration(file.inPart(to.part()), 0, truncateEpoch, attempt);
       int length = (int) range.bytes().byteSize();
       ObjectExtent extent = new ObjectExtent(object, range.offset(), length);
       return switch (range.kind()) {

@@ -350,7 +350,9 @@ final class PerFileRequestScheduler {
         }
       }
       case ReplicaRequest.Move m -> {
-        m.to().filter(to -> !objects.isDeleted()).ifPresent(replicaMigrationHandler.core()::move);
+        m.to()
+            .filter(to -> !objects.isDeleted())
+            .ifPresent(to -> replicaMigrationHandler.core().move(to, m.splits()));
         m.answer().accept(replicaMigrationHandler.status());
       }
       case ReplicaRequest.Fence f -> fence(f);
@@ -405,7 +407,9 @@ final class PerFileRequestScheduler {
   }
 
   private void forward(ReplicaRequest request) {
-    migrationTransport.forward((MigrationState.Migrated) objects.migrationState(), request);
+    new MigratedRequestForwarder(
+            migrationTransport, (MigrationState.Migrated) objects.migrationState())
+        .forward(request);
   }
 
   /**

@@ -170,7 +170,7 @@ final class ReplicaCommandHandler {
           when f.checks()
               && migrationContext.isPresent()
               && objects.migrationState() instanceof MigrationState.Migrated g ->
-          migrationContext.get().migrationClient().check(g.to(), migrationContext.get().file(), f);
+          migrationContext.get().migrationClient().check(g, migrationContext.get().file(), f);
       case ReplicaCommand.FindExtents f when f.checks() ->
           disk.execute(() -> f.replyTo().tell(check(f.fromObject())));
       case ReplicaCommand.FindExtents f ->
@@ -178,7 +178,8 @@ final class ReplicaCommandHandler {
       case ReplicaCommand.CopyRange c ->
           refuse(c, Errno.EOPNOTSUPP, "server-side copy is not available on this node");
       case ReplicaCommand.Free f -> LOG.warn("event=unknown message={}", f);
-      case ReplicaCommand.Move m -> core.submit(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
+      case ReplicaCommand.Move m ->
+          core.submit(new ReplicaRequest.Move(m.to(), m.replyTo()::tell, m.splits()));
       case ReplicaCommand.Receive r ->
           core.submit(
               new ReplicaRequest.PrepareTarget(

@@ -26,6 +26,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -161,12 +162,13 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     } catch (ObjectStoreException e) {
       blocks = Result.failed(e.errno(), e.detail());
     }
-    send(ticket, target, object, changed.isPresent(), blocks);
+    send(ticket, target.targetOf(object), target.number(), object, changed.isPresent(), blocks);
   }
 
   private void send(
       long ticket,
-      MigrationState.Outgoing target,
+      OsdId to,
+      int attempt,
       long object,
       boolean isUrgent,
       Result<MigrationPayload> payload) {
@@ -174,7 +176,7 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     replicaRequestQueue.readBegins();
     migrationTransport.copy(
         new MigrationTransport.ObjectTransfer(
-            ticket, target.to(), object, truncateEpoch(), target.number(), isUrgent, payload));
+            ticket, to, object, truncateEpoch(), attempt, isUrgent, payload));
   }
 
   @Override
@@ -187,8 +189,14 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
   public Map<VersionId, BitSet> copyVersions(
       long ticket, MigrationState.Outgoing target, Map<VersionId, BitSet> wanted)
       throws ObjectStoreException {
-    VersionTransfer transfer = objects.versions().export(wanted);
-    send(ticket, target, VERSIONS_OBJECT, false, Result.ok(transfer));
+    OsdId to = target.targetOf(wanted.keySet().iterator().next().object());
+    Map<VersionId, BitSet> ofTarget = new LinkedHashMap<>();
+    wanted.keySet().stream()
+        .filter(id -> target.targetOf(id.object()).equals(to))
+        .limit(VersionTransfer.MAX_VERSIONS)
+        .forEach(id -> ofTarget.put(id, wanted.get(id)));
+    VersionTransfer transfer = objects.versions().export(ofTarget);
+    send(ticket, to, target.number(), VERSIONS_OBJECT, false, Result.ok(transfer));
     return transfer.taken();
   }
 
@@ -387,7 +395,9 @@ final class ReplicaMigrationHandler implements MigrationStateMachine.MigrationEf
     Optional<Result.Failed<Long>> failure = core.takeFailure();
     return failure.isPresent()
         ? failure.get().as()
-        : Result.ok(new FileMigrationProgress(core.target(), core.hasMoved(), core.copiedBytes()));
+        : Result.ok(
+            new FileMigrationProgress(
+                core.target(), core.hasMoved(), core.copiedBytes(), migrationState().splits()));
   }
 
   // ---- queries of the core

@@ -3,6 +3,7 @@ package io.troupe.osd.replica;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
@@ -104,7 +105,8 @@ sealed interface ReplicaRequest {
   record Delete(Consumer<Result<Done>> answer) implements WithResult<Done> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Move}. */
-  record Move(Optional<OsdId> to, Consumer<Result<FileMigrationProgress>> answer)
+  record Move(
+      Optional<OsdId> to, Consumer<Result<FileMigrationProgress>> answer, List<PartSplit> splits)
       implements WithResult<FileMigrationProgress> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Receive}. */

@@ -1,10 +1,13 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * The migration state of a file's data on this OSD. Attempts have increasing numbers, which
@@ -13,15 +16,30 @@ import java.util.UUID;
  * <pre>
  *   | kind (u8) | number (i32) | the other OSD's uuid (16, or zeros) | incarnation (i64) | boot (i64) |
  * </pre>
+ *
+ * <p>Since data format 6, the bit {@link #WITH_SPLITS} in the kind announces further targets:
+ *
+ * <pre>
+ *   | count (u8) | each: first object (i64) | uuid (16) |
+ * </pre>
  */
 public sealed interface MigrationState {
-  int BYTES = 37;
+  int WITH_SPLITS = 8;
 
   /** Stored if there is no other OSD. */
   UUID NO_OSD = new UUID(0, 0);
 
   /** Returns the number of the latest attempt. */
   int number();
+
+  /** See {@link MigrationTargets#splits}. */
+  default List<PartSplit> splits() {
+    return List.of();
+  }
+
+  default int encodedBytes() {
+    return 37 + (splits().isEmpty() ? 0 : 1 + 24 * splits().size());
+  }
 
   /** This OSD owns the data. */
   record Local(int number) implements MigrationState {
@@ -41,7 +59,8 @@ public sealed interface MigrationState {
   }
 
   /** This OSD owns the data, and is copying it to the target. */
-  record Outgoing(int number, OsdId to) implements MigrationState {}
+  record Outgoing(int number, OsdId to, List<PartSplit> splits)
+      implements MigrationState, MigrationTargets {}
 
   /**
    * Another OSD owns the data, including all writes that were acknowledged here.
@@ -49,10 +68,11 @@ public sealed interface MigrationState {
    * @param last this OSD's reply to all later syncs
    * @param isKnownToMrc the MRC knows the new location, so the file no longer depends on this OSD
    */
-  record Migrated(int number, OsdId to, DataSyncReply last, boolean isKnownToMrc)
-      implements MigrationState {
+  record Migrated(
+      int number, OsdId to, DataSyncReply last, boolean isKnownToMrc, List<PartSplit> splits)
+      implements MigrationState, MigrationTargets {
     public Migrated knownToMrc() {
-      return new Migrated(number, to, last, true);
+      return new Migrated(number, to, last, true, splits);
     }
   }
 
@@ -82,22 +102,40 @@ public sealed interface MigrationState {
   }
 
   private void put(ByteBuffer out, int kind, UUID other, DataSyncReply last) {
-    out.put((byte) kind).putInt(number());
+    out.put((byte) (splits().isEmpty() ? kind : kind | WITH_SPLITS)).putInt(number());
     out.putLong(other.getMostSignificantBits()).putLong(other.getLeastSignificantBits());
     out.putLong(last.incarnation()).putLong(last.boot());
+    if (!splits().isEmpty()) {
+      out.put((byte) splits().size());
+    }
+    for (PartSplit split : splits()) {
+      UUID part = split.part().uuid();
+      out.putLong(split.firstObject());
+      out.putLong(part.getMostSignificantBits()).putLong(part.getLeastSignificantBits());
+    }
   }
 
   /** Decodes a state and advances the buffer past it. */
   static MigrationState decode(ByteBuffer in) {
-    byte kind = in.get();
+    byte tag = in.get();
+    int kind = tag & ~WITH_SPLITS;
     int number = in.getInt();
     OsdId other = new OsdId(new UUID(in.getLong(), in.getLong()));
     DataSyncReply last = new DataSyncReply(in.getLong(), in.getLong(), false);
+    List<PartSplit> splits =
+        tag == kind
+            ? List.of()
+            : Stream.generate(
+                    () ->
+                        new PartSplit(
+                            in.getLong(), new OsdId(new UUID(in.getLong(), in.getLong()))))
+                .limit(in.get())
+                .toList();
     return switch (kind) {
       case 0 -> new Local(number);
       case 1 -> new Incoming(number, Optional.of(other).filter(o -> !o.uuid().equals(NO_OSD)));
-      case 2 -> new Outgoing(number, other);
-      case 3, 4 -> new Migrated(number, other, last, kind == 4);
+      case 2 -> new Outgoing(number, other, splits);
+      case 3, 4 -> new Migrated(number, other, last, kind == 4, splits);
       default -> throw new IllegalStateException("file record has unknown migration state " + kind);
     };
   }

@@ -303,7 +303,7 @@ record OsdFileLifecycleRecord(
                     + (fences.isEmpty() ? 0 : 1 + fences.size() * FENCE_BYTES)
                     + pendingTruncates.pending().size() * TRUNCATE_BYTES
                     + (hasMigrationState
-                        ? MigrationState.BYTES + 1 + formerOsds.size() * FORMER_BYTES
+                        ? migrationState.encodedBytes() + 1 + formerOsds.size() * FORMER_BYTES
                         : 0))
             .put(
                 (byte)

@@ -316,14 +316,14 @@ final class FileBalancerSimTest {
   }
 
   @Test
-  void separatesFilesThatExceedTheBound() throws InterruptedException {
+  void movesEvenTheLastFileThatExceedsTheBound() throws InterruptedException {
     addSet(0);
     add(0);
     for (long inode = 1; inode <= 4; inode++) {
       files(SET).put(inode, 3 * BOUND);
     }
 
-    assertThat(run()).hasSize(3);
+    assertThat(run()).hasSize(4);
   }
 
   @Test

@@ -182,7 +182,7 @@ final class MigrationEdgeCasesTest {
   }
 
   private void move() {
-    from.submit(new ReplicaRequest.Move(Optional.of(to.id), status -> {}));
+    from.submit(new ReplicaRequest.Move(Optional.of(to.id), status -> {}, List.of()));
   }
 
   @Test
@@ -409,7 +409,7 @@ final class MigrationEdgeCasesTest {
     settle();
     from.crash(false);
     write(to, 2, Optional.empty());
-    to.submit(new ReplicaRequest.Move(Optional.of(from.id), status -> {}));
+    to.submit(new ReplicaRequest.Move(Optional.of(from.id), status -> {}, List.of()));
     settle();
     assertThat(from.residence()).isInstanceOf(MigrationState.Local.class);
     assertThat(to.store.objectsInIndex()).isZero();

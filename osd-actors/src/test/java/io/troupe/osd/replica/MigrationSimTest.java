@@ -259,7 +259,9 @@ final class MigrationSimTest {
       assertSnapshots();
       assertNothingIsLeftElsewhere();
       if (random.nextBoolean()) {
-        ask(osd(location), new ReplicaRequest.Move(Optional.of(other(location)), r -> {}));
+        ask(
+            osd(location),
+            new ReplicaRequest.Move(Optional.of(other(location)), r -> {}, List.of()));
         for (int i = random.nextInt(60); i > 0; i--) {
           osds.get(random.nextInt(OSDS)).step();
           deliver();
@@ -639,7 +641,7 @@ final class MigrationSimTest {
         Optional<OsdId> to,
         BiConsumer<Integer, Result<FileMigrationProgress>> then) {
       int known = view;
-      ask(of, new ReplicaRequest.Move(to, r -> send(() -> then.accept(known, r))));
+      ask(of, new ReplicaRequest.Move(to, r -> send(() -> then.accept(known, r)), List.of()));
     }
 
     /** Records a new location as the Volume entity does. The report may be stale. */

@@ -173,7 +173,7 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
   }
 
   void start() {
-    source.submit(new ReplicaRequest.Move(Optional.of(target.id), _ -> {}));
+    source.submit(new ReplicaRequest.Move(Optional.of(target.id), _ -> {}, List.of()));
   }
 
   void finish() {
@@ -183,7 +183,7 @@ final class MigrationUnderLoadScenario implements SimMigrationOsd.Network {
 
   Result<FileMigrationProgress> status() {
     List<Result<FileMigrationProgress>> reply = new ArrayList<>();
-    source.submit(new ReplicaRequest.Move(Optional.empty(), reply::add));
+    source.submit(new ReplicaRequest.Move(Optional.empty(), reply::add, List.of()));
     runUntil(() -> !reply.isEmpty());
     return reply.getFirst();
   }

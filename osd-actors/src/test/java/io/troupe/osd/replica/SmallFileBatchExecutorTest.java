@@ -201,7 +201,8 @@ final class SmallFileBatchExecutorTest {
     var unused = root.deleteOthers(List.of(FIRST + 1));
     FileDataHandle moving = store.open(file(FIRST + 2));
     var unusedCommit =
-        moving.commitMigrationState(new MigrationState.Outgoing(1, new OsdId(new UUID(2, 2))));
+        moving.commitMigrationState(
+            new MigrationState.Outgoing(1, new OsdId(new UUID(2, 2)), List.of()));
     settle();
     moving.committed();
     moving.release();

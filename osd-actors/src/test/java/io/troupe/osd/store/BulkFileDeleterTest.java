@@ -130,7 +130,9 @@ final class BulkFileDeleterTest {
   @Test
   void skipsAMigratingFile() throws ObjectStoreException {
     FileDataHandle moving = store.open(FIRST);
-    done(moving.commitMigrationState(new MigrationState.Outgoing(1, new OsdId(new UUID(2, 2)))));
+    done(
+        moving.commitMigrationState(
+            new MigrationState.Outgoing(1, new OsdId(new UUID(2, 2)), List.of())));
     moving.committed();
     moving.release();
 

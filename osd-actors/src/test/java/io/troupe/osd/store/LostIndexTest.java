@@ -206,7 +206,8 @@ final class LostIndexTest {
           FileDataHandle f = store.open(OLD);
           assertThatThrownBy(() -> f.requireKnownEpoch(1)).isInstanceOf(ObjectStoreException.class);
           for (MigrationState next :
-              List.of(new MigrationState.Outgoing(1, OSD), new MigrationState.Local(1))) {
+              List.of(
+                  new MigrationState.Outgoing(1, OSD, List.of()), new MigrationState.Local(1))) {
             f.commitMigrationState(next).toCompletableFuture().get();
             f.committed();
           }

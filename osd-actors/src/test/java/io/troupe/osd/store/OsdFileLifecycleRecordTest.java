@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.LayoutFence;
@@ -44,14 +45,20 @@ final class OsdFileLifecycleRecordTest {
                         new MigrationState.Incoming(3, Optional.of(OsdId.ofSet(4))),
                         r.formerOsds()),
                     r.withMigrationState(
-                        new MigrationState.Outgoing(4, OsdId.ofSet(5)), r.formerOsds()),
+                        new MigrationState.Outgoing(4, OsdId.ofSet(5), List.of()), r.formerOsds()),
                     r.withMigrationState(
                         new MigrationState.Migrated(
-                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9, false), false),
+                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9, false), false, List.of()),
                         r.formerOsds()),
                     r.withMigrationState(
                         new MigrationState.Migrated(
-                            6, OsdId.ofSet(7), new DataSyncReply(-8, 9, false), true),
+                            6,
+                            OsdId.ofSet(7),
+                            new DataSyncReply(-8, 9, false),
+                            true,
+                            List.of(
+                                new PartSplit(5, OsdId.ofSet(2).inPart(9)),
+                                new PartSplit(1L << 40, OsdId.ofSet(3).inPart(31)))),
                         List.of(
                             new MigrationSourceOsd(OsdId.ofSet(8), new DataSyncReply(1, -2, false)),
                             new MigrationSourceOsd(

@@ -60,6 +60,7 @@ final class ClusterFaultInjector {
   private Workload workload;
   private int count;
   private boolean isStopped;
+  private boolean onlyFillsDisks;
   private boolean isRepaired;
   private boolean prefersLongOutages;
 
@@ -224,12 +225,17 @@ final class ClusterFaultInjector {
 
   private void failDisk(SimOsd osd, int outage) {
     consistencyModel.writesMayFail();
-    switch (events.random.nextInt(3)) {
+    switch (onlyFillsDisks ? 1 : events.random.nextInt(3)) {
       case 0 -> osd.failSoon();
       case 1 -> osd.fill();
       default -> osd.setHung(true);
     }
     events.within(outage, () -> repair(osd));
+  }
+
+  /** Makes each later disk fault a full disk. */
+  void onlyFillDisks() {
+    onlyFillsDisks = true;
   }
 
   private static void repair(SimOsd osd) {

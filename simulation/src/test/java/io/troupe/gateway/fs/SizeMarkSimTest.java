@@ -223,7 +223,8 @@ final class SizeMarkSimTest {
             xlocs.version(),
             from,
             new OsdId(new UUID(9, 9)),
-            SimActorRefs.to(moved::complete)));
+            SimActorRefs.to(moved::complete),
+            List.of()));
     run.cluster.events.runUntil(moved::isDone, LIMIT);
 
     assertThat(moved.join()).isInstanceOf(Result.Ok.class);

@@ -102,6 +102,8 @@ final class SnapshotSim {
   private final List<Taken> snapshots = new ArrayList<>();
   private final Map<Event, Integer> counts = new EnumMap<>(Event.class);
   private final SnapshotSimFocus focus;
+  private final boolean splitsParts;
+
   private int names;
 
   SnapshotSim(long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus) throws IOException {
@@ -117,6 +119,7 @@ final class SnapshotSim {
       Consumer<ClusterSim> extend)
       throws IOException {
     this.focus = focus;
+    splitsParts = settings.hasShortSpans();
     cluster = new ClusterSim(seed, rules, settings.withObjectBytes(OBJECT_BYTES), focus::draw);
     extend.accept(cluster);
     events = cluster.events;
@@ -270,8 +273,9 @@ final class SnapshotSim {
         take();
       } else if (what < 7) {
         workload.speedUp();
-        migrate();
-        migrate();
+        for (int files = splitsParts ? 8 : 2; files > 0; files--) {
+          migrate();
+        }
       } else if (what < 8) {
         remove(events.oneOf(snapshots));
       } else {
@@ -361,11 +365,27 @@ final class SnapshotSim {
     Event event =
         cluster.mrc.exists(file.inode) ? Event.MIGRATION : Event.MIGRATION_OF_DELETED_FILE;
     events.trace(event, file.inode, "from", from);
+    FileId id = new FileId(SimMrc.PARTITION.volume(), file.inode);
+    if (splitsParts && events.oneIn(2)) {
+      split(id, from);
+      return;
+    }
     cluster.mrc.askFile(
-        new FileId(SimMrc.PARTITION.volume(), file.inode),
+        id,
         new FileCommand.MoveFrom(
             from,
             SimActorRefs.to(started -> count(event, started instanceof Result.Ok<?> ? 1 : 0))));
+  }
+
+  /** Claims so much data that the split covers the whole layout, also beyond the file's size. */
+  private void split(FileId file, OsdId drawn) {
+    OsdId from =
+        cluster.mrc.exists(file.inode())
+            ? events.oneOf(cluster.mrc.describe(file.inode()).xlocs().orElseThrow().osds()).store()
+            : drawn;
+    cluster.mrc.askFile(
+        file,
+        new FileCommand.Rebalance(from, Optional.empty(), 1L << 20, SimActorRefs.to(_ -> {})));
   }
 
   // ---- checks

@@ -15,6 +15,8 @@ enum SnapshotSimFocus {
   DYING_CLIENTS,
   /** OSDs crash, and the members of replica sets lose their disks. */
   FAILING_OSDS,
+  /** Disks are often full. */
+  FULL_DISKS,
   /** Some kinds of fault, drawn from all. */
   ANY_FAULTS;
 
@@ -48,6 +50,7 @@ enum SnapshotSimFocus {
                   ClusterFaultInjector.Kind.KILL_OSD,
                   ClusterFaultInjector.Kind.OSD_LOSES_POWER,
                   ClusterFaultInjector.Kind.DISTURB_OSD);
+          case FULL_DISKS -> List.of(ClusterFaultInjector.Kind.DISK_FAULT);
           case ANY_FAULTS -> any.faults();
         };
     boolean hasSets = this == FAILING_OSDS || (this == ANY_FAULTS && events.oneIn(4));
@@ -67,11 +70,14 @@ enum SnapshotSimFocus {
         true,
         List.of(),
         faults,
-        6 * any.callsPerFault());
+        (this == FULL_DISKS ? 1 : 6) * any.callsPerFault());
   }
 
   /** Sets the faults that the {@link ClusterFaultInjector} does not know. */
   void disturb(ClusterSim cluster) {
+    if (this == FULL_DISKS) {
+      cluster.clusterFaultInjector.onlyFillDisks();
+    }
     if (this == LOST_INSTALLS || (this == ANY_FAULTS && cluster.events.oneIn(4))) {
       cluster.lostInstallPercent = 40;
     }

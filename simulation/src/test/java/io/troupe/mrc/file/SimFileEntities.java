@@ -71,7 +71,7 @@ public final class SimFileEntities {
       Collections.rotate(stores, layout.version());
       return stores.stream()
           .skip(1)
-          .map(s -> new SpanPlanner.Store(s, List.of(s.node()), 0, 1))
+          .map(s -> new SpanPlanner.Store(s, List.of(s.node()), 0, 1, Long.MAX_VALUE))
           .toList();
     }
 

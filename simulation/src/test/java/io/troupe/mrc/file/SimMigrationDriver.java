@@ -11,6 +11,9 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.placement.PartNumbers;
+import io.troupe.mrc.placement.SpanPlanner;
+import io.troupe.mrc.placement.SplitPlanner;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -31,10 +34,27 @@ record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
     throw new AssertionError("changes of redundancy are not simulated");
   }
 
+  /** Splits the store's first part over all other stores. */
   @Override
   public CompletionStage<Result<ReplicasStatus>> rebalance(
       OsdId from, Optional<OsdId> to, long bytes) {
-    return migrateFrom(from);
+    List<SpanPlanner.Store> all =
+        stores.get().stream()
+            .map(
+                s -> new SpanPlanner.Store(s, List.of(s.node()), Long.MAX_VALUE, 1, Long.MAX_VALUE))
+            .toList();
+    return then(
+        locate(),
+        xlocs ->
+            xlocs.osds().stream()
+                .filter(part -> part.store().equals(from))
+                .findFirst()
+                .map(
+                    part ->
+                        new PartSplitter(file, new SplitPlanner(part, bytes, all.size()), all)
+                            .start())
+                .orElse(failed(Errno.EINVAL))
+                .thenApply(started -> started.map(m -> new ReplicasStatus(1, 0, m.copiedBytes()))));
   }
 
   /** Starts a migration to an OSD that is not in the file's stripe and has no redirect. */
@@ -50,13 +70,17 @@ record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
                   .findFirst()
                   .orElse(store);
           List<OsdId> others =
-              stores.get().stream().filter(osd -> !osds.contains(osd.inPart(from.part()))).toList();
+              stores.get().stream()
+                  .filter(osd -> PartNumbers.forMove(xlocs, from, osd).isPresent())
+                  .toList();
           if (others.isEmpty() || !osds.contains(from)) {
             return failed(Errno.EINVAL);
           }
-          OsdId to = others.get(xlocs.version() % others.size());
+          OsdId to =
+              PartNumbers.forMove(xlocs, from, others.get(xlocs.version() % others.size()))
+                  .orElseThrow();
           return then(
-              move(to.inPart(from.part()), Optional.empty()),
+              move(to, Optional.empty()),
               target ->
                   target.to().isPresent()
                       ? failed(Errno.EBUSY)
@@ -84,7 +108,7 @@ record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
                           ? file.peers()
                               .persist(
                                   new FileStateChange.Relocated(
-                                      version, from, status.to().orElseThrow()))
+                                      version, from, status.to().orElseThrow(), status.splits()))
                           : failed(Errno.EAGAIN));
             });
   }
@@ -104,7 +128,8 @@ record SimMigrationDriver(TruncateCoordinator file, Supplier<Set<OsdId>> stores)
 
   private CompletionStage<Result<FileMigrationProgress>> move(OsdId osd, Optional<OsdId> to) {
     return file.peers()
-        .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
+        .askReplica(
+            osd, file.file(), r -> new ReplicaCommand.Move(to, r, List.of()), file.timeout());
   }
 
   private static <T, R> CompletionStage<Result<R>> then(

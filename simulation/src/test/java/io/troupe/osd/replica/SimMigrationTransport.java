@@ -59,7 +59,7 @@ public final class SimMigrationTransport implements MigrationTransport {
   private int timers;
 
   SimMigrationTransport(OsdId self, FileId file, Network network, Entity entity) {
-    this.self = self;
+    this.self = self.inPart(file.part());
     this.file = file;
     this.network = network;
     this.entity = entity;
@@ -81,7 +81,11 @@ public final class SimMigrationTransport implements MigrationTransport {
   private <T> void tell(
       OsdId to, Function<ActorRef<Result<T>>, ReplicaCommand> command, Consumer<Result<T>> answer) {
     ReplicaCommand sent = command.apply(SimActorRefs.to(expect(answer)));
-    network.send(() -> network.runningOsd(to).ifPresent(osd -> osd.tell(file, sent)));
+    network.send(
+        () ->
+            network
+                .runningOsd(to.store())
+                .ifPresent(osd -> osd.tell(file.inPart(to.part()), sent)));
   }
 
   private void transfer(
@@ -96,7 +100,7 @@ public final class SimMigrationTransport implements MigrationTransport {
     network.send(
         () ->
             network
-                .runningOsd(to)
+                .runningOsd(to.store())
                 .ifPresent(
                     osd ->
                         osd.transfer(
@@ -195,8 +199,7 @@ public final class SimMigrationTransport implements MigrationTransport {
                 result ->
                     answer.accept(
                         result.map(ack -> ack.isOpen() ? MigrationStateMachine.OPEN : 0L)));
-        network.tellMrc(
-            file.whole(), new FileCommand.Moved(self.inPart(file.part()), SimActorRefs.to(reply)));
+        network.tellMrc(file.whole(), new FileCommand.Moved(self, SimActorRefs.to(reply)));
       }
     }
   }
@@ -238,7 +241,8 @@ public final class SimMigrationTransport implements MigrationTransport {
     MemorySegment memory = MemorySegment.ofArray(new byte[task.request().lengthBytes()]);
     transfer(
         where.to(),
-        new ObjectRequest.Read(task.request().target(), task.request().extent(), Optional.empty()),
+        new ObjectRequest.Read(task.request().target(), task.request().extent(), Optional.empty())
+            .inPart(where.to().part()),
         memory,
         result -> {
           switch (result) {

@@ -85,6 +85,9 @@ public final class SimOsd {
   private Predicate<ReplicaCommand> isDropped = _ -> false;
   private int droppedCommands;
   private int transfersOfParts;
+  private boolean hasCoded;
+  private boolean isFull;
+  private boolean wasWrittenWhileFull;
 
   /**
    * Creates an OSD.
@@ -371,6 +374,7 @@ public final class SimOsd {
   }
 
   public void transfer(ObjectRequest request, MemorySegment payload, ObjectResponder answer) {
+    wasWrittenWhileFull |= isFull && request.kind() == ObjectRequest.Kind.WRITE;
     transfersOfParts += request.file().part() == 0 ? 0 : 1;
     ObjectRequestWithPayload task = new ObjectRequestWithPayload(request, payload, answer);
     if (request.kind() != ObjectRequest.Kind.BATCH) {
@@ -470,6 +474,14 @@ public final class SimOsd {
     }
   }
 
+  public boolean hasCoded() {
+    return hasCoded;
+  }
+
+  public boolean wasWrittenWhileFull() {
+    return wasWrittenWhileFull;
+  }
+
   public int transfersOfParts() {
     return transfersOfParts;
   }
@@ -493,6 +505,7 @@ public final class SimOsd {
             coder.request();
             try {
               for (int steps = random.nextInt(20); steps > 0 && coder.step(); steps--) {}
+              hasCoded = hasCoded || !coder.stripes().isEmpty();
             } catch (IOException e) {
               // An injected fault has hit the removal of copies, which the next step repeats.
 
@@ -514,7 +527,8 @@ public final class SimOsd {
           case ReplicaCommand.FindSnapshotExtents c ->
               new ReplicaRequest.FindSnapshotExtents(
                   c.snapshot(), c.since(), c.fromObject(), c.replyTo()::tell);
-          case ReplicaCommand.Move c -> new ReplicaRequest.Move(c.to(), c.replyTo()::tell);
+          case ReplicaCommand.Move c ->
+              new ReplicaRequest.Move(c.to(), c.replyTo()::tell, c.splits());
           case ReplicaCommand.Receive c ->
               new ReplicaRequest.PrepareTarget(
                   c.number(), c.truncateEpoch(), c.from(), c.newestSnapshot(), c.replyTo()::tell);
@@ -603,6 +617,7 @@ public final class SimOsd {
   }
 
   public void fill() {
+    isFull = true;
     store.fill();
   }
 
@@ -626,6 +641,7 @@ public final class SimOsd {
 
   /** Restores free space and cancels all injected faults. */
   public void heal() {
+    isFull = false;
     store.heal();
   }
 

@@ -169,4 +169,41 @@ final class BalancingTest {
       }
     }
   }
+
+  @Test
+  void aFileThatExceedsItsSetIsSplitWithItsSnapshot() throws IOException {
+    try (OsdClusterFixture cluster =
+        new OsdClusterFixture(dir, "-Dtroupe.directory.balance-interval=0")) {
+      for (int i = 0; i < 3; i++) {
+        addOsd(cluster, "256m", "0");
+      }
+      cluster.makeVolume();
+      try (TroupeClient troupe = cluster.connect()) {
+        Supplier<ClusterView> view = () -> await(troupe.admin().clusterView());
+        TroupeVolume safe = await(troupe.openVolume("safe"));
+        byte[] data = new byte[15 * FILE_BYTES];
+        new SplittableRandom(1).nextBytes(data);
+        byte[] before = data.clone();
+        try (TroupeFile file = await(safe.create("/large"))) {
+          await(file.write(ByteBuffer.wrap(data), 0));
+          await(file.flush());
+          await(safe.createSnapshot("before"));
+          new SplittableRandom(2).nextBytes(data);
+          await(file.write(ByteBuffer.wrap(data), 0));
+          await(file.flush());
+          TestConditionPoller.holds(
+              "a set is oversized", TIMEOUT, () -> hasOversizedSet(view.get()));
+
+          addOsd(cluster, "256m", "0");
+
+          TestConditionPoller.holds(
+              "the sets are small", TIMEOUT, () -> !hasOversizedSet(view.get()));
+          assertThat(Arrays.mismatch(file.inputStream(0).readAllBytes(), data)).isEqualTo(-1);
+        }
+        try (TroupeFile file = await(safe.open("/.snapshots/before/large"))) {
+          assertThat(Arrays.mismatch(file.inputStream(0).readAllBytes(), before)).isEqualTo(-1);
+        }
+      }
+    }
+  }
 }
