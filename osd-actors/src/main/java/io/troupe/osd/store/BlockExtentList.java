@@ -50,6 +50,11 @@ final class BlockExtentList {
     return this;
   }
 
+  /** Returns the blocks of both lists, and changes neither. */
+  BlockExtentList plus(BlockExtentList others) {
+    return others.isEmpty() ? this : new BlockExtentList().addAll(this).addAll(others);
+  }
+
   /** The same blocks in ascending order, with all neighbours joined. */
   BlockExtentList joined() {
     BlockExtentList joined = new BlockExtentList();

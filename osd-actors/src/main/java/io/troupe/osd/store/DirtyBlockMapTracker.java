@@ -139,9 +139,12 @@ final class DirtyBlockMapTracker {
     return committing;
   }
 
-  /** Visits the blocks that the committing maps have replaced. */
-  void forEachFreed(BlockExtentList.Visitor visitor) {
-    freed.forEach(visitor);
+  /**
+   * Returns the blocks that the committing maps have replaced. The list does not change during the
+   * commit.
+   */
+  BlockExtentList freed() {
+    return freed;
   }
 
   /** Completes the commit, and returns the blocks that the index no longer references. */

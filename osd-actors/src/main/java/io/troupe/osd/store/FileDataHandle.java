@@ -14,7 +14,6 @@ import io.troupe.osd.store.FileRemovalBuilder.PurgeProgress;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.BitSet;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -493,23 +492,20 @@ public final class FileDataHandle {
       Durability durability) {
     var request =
         new ObjectStoreGroupCommitter.CommitRequest(
-            segments, shrunkSegments(), change, reclaims, durability, new CompletableFuture<>());
+            segments, removedBlocks(), change, reclaims, durability, new CompletableFuture<>());
     persist.accept(new ReplicaCommit(store.groupCommitter(), request));
     return request.done();
   }
 
-  /** Returns the segments in which the commit in flight frees or preserves blocks. */
-  private Set<Integer> shrunkSegments() {
-    Set<Integer> segments = new HashSet<>();
-    BlockExtentList.Visitor add = (location, blocks) -> segments.add(BlockMap.segmentOf(location));
-    maps.forEachFreed(add);
-    switch (Objects.requireNonNull(inFlight)) {
-      case Commit.Versions(BlockExtentList freed) -> freed.forEach(add);
-      case Commit.Truncate(PurgeProgress step, _) -> step.freed().forEach(add);
-      case Commit.Purge(PurgeProgress step) -> step.freed().forEach(add);
-      case Commit.Sync _, Commit.NoOp _, Commit.PreserveAhead _, Commit.UpdateOwnership _ -> {}
-    }
-    return segments;
+  /** Returns the blocks that the commit in flight frees or preserves. */
+  private BlockExtentList removedBlocks() {
+    return switch (Objects.requireNonNull(inFlight)) {
+      case Commit.Versions(BlockExtentList freed) -> freed.plus(maps.freed());
+      case Commit.Truncate(PurgeProgress step, _) -> step.freed().plus(maps.freed());
+      case Commit.Purge(PurgeProgress step) -> step.freed().plus(maps.freed());
+      case Commit.Sync _, Commit.NoOp _, Commit.PreserveAhead _, Commit.UpdateOwnership _ ->
+          maps.freed();
+    };
   }
 
   /** Adds all writes since the last commit, and returns the segments to force. */

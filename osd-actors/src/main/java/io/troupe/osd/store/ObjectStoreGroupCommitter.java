@@ -38,13 +38,13 @@ final class ObjectStoreGroupCommitter {
    * Changes of one file.
    *
    * @param segments the segments with blocks that the changes add to the index
-   * @param shrunkSegments the segments with blocks that the changes may remove from it
+   * @param removedBlocks the blocks that the changes may remove from it
    * @param durability applies to the index. Segments are always forced, or indexed blocks that were
    *     lost would look damaged
    */
   record CommitRequest(
       Set<Integer> segments,
-      Set<Integer> shrunkSegments,
+      BlockExtentList removedBlocks,
       PerFileObjectIndexUpdate change,
       boolean reclaims,
       Durability durability,

@@ -45,7 +45,7 @@ final class SegmentIndexWriter {
   /** Estimates what a request adds to a batch. */
   long bytesOf(CommitRequest request) {
     long maps = 1L + request.change().puts().size() + request.change().versions().size();
-    int stamps = Math.min(SegmentIndex.GROUP_SEGMENTS, request.shrunkSegments().size());
+    int stamps = Math.min(SegmentIndex.GROUP_SEGMENTS, request.removedBlocks().size());
     return isEnabled ? RECORD_BYTES * (maps * request.segments().size() + stamps) : 0;
   }
 
@@ -56,7 +56,9 @@ final class SegmentIndexWriter {
     Set<Integer> grown = new HashSet<>();
     Set<Integer> shrunk = new HashSet<>();
     for (CommitRequest request : requests) {
-      shrunk.addAll(request.shrunkSegments());
+      request
+          .removedBlocks()
+          .forEach((location, blocks) -> shrunk.add(BlockMap.segmentOf(location)));
       if (!request.segments().isEmpty()) {
         grown.addAll(request.segments());
         request.change().puts().forEach((object, map) -> add(batch, request, object, map));
