@@ -222,6 +222,18 @@ final class ClusterSim
             : layout);
   }
 
+  /** Has each store build its segment index, at once or under load, and keep it current. */
+  void indexSegments() {
+    osdIds.forEach(
+        osd -> events.within(events.oneIn(2) ? 1 : 1_000, () -> updateSegmentIndex(osd, 1)));
+  }
+
+  /** The pauses grow, because most of a long run is idle. */
+  private void updateSegmentIndex(OsdId osd, int round) {
+    runningOsd(osd).ifPresent(o -> o.updateSegmentIndex(round));
+    events.after(Duration.ofMillis(50L * round), () -> updateSegmentIndex(osd, round + 1));
+  }
+
   void startServers() {
     events.trace(scenario);
     if (scenario.isNetworkReliable()) {

@@ -25,6 +25,17 @@ final class ClusterSimTest {
   }
 
   @Test
+  void theSegmentIndexStaysCorrectAndFreesNoLiveBlock() {
+    SeededSimulationRunner.each(
+        120,
+        seed -> {
+          ClusterSim cluster = new ClusterSim(seed, ClusterSimSafetyRules.ALL);
+          cluster.indexSegments();
+          cluster.run();
+        });
+  }
+
+  @Test
   void aSeedRepeatsItsRun() throws IOException {
     for (long seed = 1; seed <= 10; seed++) {
       assertThat(run(seed, ClusterSimSafetyRules.ALL))

@@ -150,6 +150,21 @@ public final class SimOsd {
     advance();
   }
 
+  /** Enables and checks the segment index, and begins a round that runs among the other work. */
+  public void updateSegmentIndex(int round) {
+    if (isRestarting || isHung || store.isDead()) {
+      return;
+    }
+    store.requireCorrectSegmentIndex();
+    // Rounds are a minute apart, but no timeout of the store may expire early.
+    Duration jump = Duration.ofMinutes(round % 2 == 0 ? 1 : -1);
+    store.advanceTime(jump);
+    store.objectStore().indexSegmentsWhen(() -> true);
+    while (!store.isDead() && store.runBackground()) {}
+    store.advanceTime(jump.negated());
+    advance();
+  }
+
   public SimStoreContents contents() {
     return store.contents();
   }

@@ -18,6 +18,9 @@ public interface SimOsdStorage {
 
   SimStoreContents contents();
 
+  /** Checks the back references and counts against the objects. */
+  void requireCorrectSegmentIndex();
+
   /** Applies until the next restart. */
   default void followOnly(Set<SnapshotSafetyRule> rules) {
     objectStore().followOnly(rules);
@@ -79,6 +82,11 @@ public interface SimOsdStorage {
     @Override
     public SimStoreContents contents() {
       return SimStoreContents.of(store.records(), store.unreferencedBlocks());
+    }
+
+    @Override
+    public void requireCorrectSegmentIndex() {
+      store.requireCorrectSegmentIndex();
     }
 
     @Override

@@ -208,6 +208,11 @@ public final class SimReplicaSet implements SimOsdStorage {
   }
 
   @Override
+  public void requireCorrectSegmentIndex() {
+    records.requireCorrectSegmentIndex();
+  }
+
+  @Override
   public void hold(boolean commits) {
     records.hold(commits);
   }
