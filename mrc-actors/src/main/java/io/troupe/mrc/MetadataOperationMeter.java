@@ -114,7 +114,8 @@ final class MetadataOperationMeter {
               var to,
               var repeats,
               var gaplessFrom,
-              var gaplessEpoch) ->
+              var gaplessEpoch,
+              var unusedFromObject) ->
           new BeginTruncate(
               inode,
               sizeBytes,
@@ -123,7 +124,8 @@ final class MetadataOperationMeter {
               timed(to, FileSystemOperationKind.TRUNCATE),
               repeats,
               gaplessFrom,
-              gaplessEpoch);
+              gaplessEpoch,
+              unusedFromObject);
       case HandOver(
               var holder,
               var first,

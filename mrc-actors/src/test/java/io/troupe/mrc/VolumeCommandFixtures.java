@@ -23,7 +23,7 @@ public final class VolumeCommandFixtures {
       long writtenBytes,
       ActorRef<Result<AttributesAndLayout>> replyTo) {
     return new VolumeCommand.BeginTruncate(
-        inode, sizeBytes, session, writtenBytes, replyTo, false, Optional.empty(), 0);
+        inode, sizeBytes, session, writtenBytes, replyTo, false, Optional.empty(), 0, 0);
   }
 
   public static VolumeCommand.ReportSize reportSize(

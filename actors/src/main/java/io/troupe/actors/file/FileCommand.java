@@ -11,6 +11,7 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
+import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -19,14 +20,19 @@ import org.apache.pekko.actor.typed.ActorRef;
  * It runs on the node of its partition's Volume entity.
  */
 public sealed interface FileCommand {
+  /**
+   * A writer without a delegation learns of a truncate within this time, even if no OSD tells it.
+   */
+  Duration TRUNCATE_NOTICE = Duration.ofSeconds(5);
+
   /** A command that gets a reply. */
   sealed interface Asked extends FileCommand, RequestWithErrorReply {}
 
   /**
    * Sets the length on all OSDs and in the namespace; truncated data never reappears. Retries are
    * deduplicated as for {@link io.troupe.actors.volume.VolumeCommand.Once}. Fails with EAGAIN while
-   * an OSD of the file is unreachable: nothing is truncated until all respond. If another client
-   * has the file open, it also fails with EAGAIN until all OSDs have applied the truncate.
+   * an OSD that the file needs is unreachable: nothing is truncated until all respond. If another
+   * client has the file open, it also fails with EAGAIN until all OSDs have applied the truncate.
    *
    * @param session the truncating session, if it has the file open
    * @param writtenBytes the end of that session's completed and in-flight writes, whether or not

@@ -185,6 +185,42 @@ public record ReplicaLocationList(
             .toList();
   }
 
+  /**
+   * Returns the columns that the file was created with, and the other parts with objects below an
+   * offset.
+   */
+  public List<OsdId> osdsInUse(long endBytes) {
+    if (!isSpread()) {
+      return osds();
+    }
+    long objects = Math.ceilDiv(endBytes, striping().objectSizeBytes());
+    return IntStream.range(0, parts.size())
+        .filter(c -> c < striping().width() || nextObject(c, 0) < objects)
+        .mapToObj(parts::get)
+        .toList();
+  }
+
+  /**
+   * Returns the parts that take part in truncates. The others have no objects, and may have an old
+   * epoch.
+   */
+  public List<OsdId> osdsInUse() {
+    return osdsInUse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns the next version, in which the file's original columns serve the objects from this one
+   * on.
+   */
+  public ReplicaLocationList shortened(long fromObject) {
+    List<Span> kept = endingAt(fromObject);
+    List<Integer> original = IntStream.range(0, striping().width()).boxed().toList();
+    if (!kept.getLast().columns().equals(original)) {
+      kept.add(new Span(fromObject + 1, original));
+    }
+    return ofSpans(version + 1, striping(), osds(), kept);
+  }
+
   /** Returns the parts that have objects from the given one on. */
   public List<OsdId> osdsFrom(long object) {
     return osds().stream()

@@ -262,8 +262,8 @@ public sealed interface ReplicaCommand {
 
   /**
    * Asks whether the file certainly has no truncate that a client has missed. Any one of the file's
-   * OSDs can tell, because the MRC announces a truncate to all of them before it commits. Since
-   * protocol 22.
+   * original OSDs can tell, because the MRC announces a truncate to all of them before it commits.
+   * Since protocol 22.
    *
    * @param truncateEpoch the epoch that the MRC has last shown to the client
    * @param ageMillis how long ago the client asked for that epoch

@@ -836,6 +836,8 @@ public sealed interface VolumeCommand {
    * @param repeats only return the result of an earlier attempt, without starting the truncate;
    *     EAGAIN if there was none
    * @param gaplessFrom see {@link io.troupe.actors.file.FileCommand.Truncate}
+   * @param unusedFromObject if not 0, the layout is {@linkplain ReplicaLocationList#shortened
+   *     shortened} there; EAGAIN if the file or a snapshot has that object
    */
   record BeginTruncate(
       long inode,
@@ -845,7 +847,8 @@ public sealed interface VolumeCommand {
       ActorRef<Result<AttributesAndLayout>> replyTo,
       @AddedInLaterRelease boolean repeats,
       @AddedInLaterRelease Optional<Long> gaplessFrom,
-      @AddedInLaterRelease int gaplessEpoch)
+      @AddedInLaterRelease int gaplessEpoch,
+      @AddedInLaterRelease long unusedFromObject)
       implements Repeatable {}
 
   /** The first step of {@link io.troupe.actors.file.FileCommand.Grow}. It recalls no delegation. */

@@ -38,6 +38,12 @@ final class CachedLayout {
     return toObjectEnd(Math.max(xlocs.permanentBytes(), Math.max(locatedBytes, writtenBytes)));
   }
 
+  /** Whether a file that grows between these sizes begins to use a further part. */
+  boolean addsPart(long fromBytes, long toBytes) {
+    return toObjectEnd(fromBytes) < toBytes
+        && xlocs.osdsInUse(fromBytes).size() < xlocs.osdsInUse(toBytes).size();
+  }
+
   void update(ReplicaLocationList layout) {
     if (layout.version() > xlocs.version()) {
       xlocs = layout;

@@ -779,10 +779,12 @@ public final class FileWriteState {
 
   /**
    * The modification time for a write that carries its sync, if the file has a size mark. The MRC
-   * takes a size that it recovers from the OSDs as gapless, so a new gap needs a report.
+   * takes a size that it recovers from the OSDs as gapless, so a new gap needs a report. So does a
+   * further part, which the MRC would not ask.
    */
   Optional<FileTime> mtimeForOsd() {
     return mark.isConfirmedUpTo(writtenRuns.gaplessFrom(sizeBytes))
+            && !layout.addsPart(confirmedBytes, sizeBytes)
         ? Optional.of(mtime)
         : Optional.empty();
   }

@@ -734,7 +734,7 @@ public record OpenFileIo(
 
   /** Completes a pending truncate, with the same disk timeout as reads and writes. */
   private CompletionStage<Result<AttributesAndLayout>> finishTruncate(OpenInode open) {
-    List<OsdId> osds = open.content().target().xlocs().osds();
+    List<OsdId> osds = open.content().target().xlocs().osdsInUse();
     return mrc.ask(
         open.file(),
         FileCommand.FinishCut::new,

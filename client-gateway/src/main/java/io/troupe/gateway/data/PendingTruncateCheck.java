@@ -7,6 +7,7 @@ import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.gateway.io.RetryExecutor;
@@ -29,7 +30,7 @@ public record PendingTruncateCheck(
    * A writer without a delegation relies for this long on a check. A truncate whose outcome is
    * unknown waits as long before it fails, so that every later write knows of it.
    */
-  public static final Duration INTERVAL = Duration.ofSeconds(5);
+  public static final Duration INTERVAL = FileCommand.TRUNCATE_NOTICE;
 
   /** Whether a write that begins now must {@link #run} the check. */
   boolean isDue(OpenInode open) {
@@ -93,7 +94,8 @@ public record PendingTruncateCheck(
     FileWriteState.Target target = open.content().target();
     CompletableFuture<Result<Done>> ended = new CompletableFuture<>();
     CompletionStage<?> all = done();
-    for (OsdId osd : target.xlocs().osds()) {
+    // A truncate may skip any later part.
+    for (OsdId osd : target.xlocs().osdsInUse(0)) {
       CompletionStage<Result<Boolean>> reply =
           cluster.askReplica(
               osd,

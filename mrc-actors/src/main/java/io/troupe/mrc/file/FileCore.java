@@ -126,6 +126,7 @@ final class FileCore {
           enqueue(retry);
         }
       }
+      case TruncateCoordinator.NoticeEnded ended -> ended.resume().run();
       case StepEnded _ -> isBusy = false;
       case TruncateEnded ended -> truncateEnded(ended);
       case MigrationAdvanced _ -> {

@@ -65,10 +65,11 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
    * Places the range that a truncate is about to add. After a failure, the last span gets it all.
    */
   CompletionStage<?> beforeTruncate(FileCommand.Truncate c, FileState state) {
+    // A truncate may have shortened a spread layout since the state was recovered.
     long placed =
         state
             .layout()
-            .map(ReplicaLocationList::placedBytes)
+            .map(layout -> layout.isSpread() ? 0 : layout.placedBytes())
             .orElse(ReplicaLocationList.FIRST_SPAN_BYTES);
     long written = Math.max(0, c.writtenBytes());
     return !c.knowsSpans()
@@ -216,12 +217,12 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
 
   private CompletionStage<Result<ReplicaLocationList>> store(
       Request request, LayoutGrowthLimits limits, ReplicaLocationList after) {
-    ReplicaLocationList before = layoutOf(limits);
+    List<OsdId> haveEpoch = layoutOf(limits).osdsInUse();
     Attributes a = limits.file().attributes();
     return then(
         allOf(
-            after.osds().stream()
-                .filter(part -> a.truncateEpoch() > 0 && !before.has(part))
+            after.osdsInUse().stream()
+                .filter(part -> a.truncateEpoch() > 0 && !haveEpoch.contains(part))
                 .map(part -> tellEpoch(part, a.truncateEpoch(), after))
                 .toList()),
         _ ->
@@ -229,7 +230,7 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
                 .persist(new FileStateChange.Grown(after, a.truncateEpoch(), request.releases())));
   }
 
-  /** Discards nothing if the part exists after all, because it then has this epoch. */
+  /** Discards what a part has kept from earlier epochs, and nothing if it has this one. */
   private CompletionStage<Result<Done>> tellEpoch(OsdId part, int epoch, ReplicaLocationList in) {
     return file.peers()
         .<Result<Done>>askReplica(

@@ -1,5 +1,7 @@
 package io.troupe.mrc.file;
 
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -13,12 +15,14 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -33,6 +37,9 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
   /** Divides the timeout: two steps wait for OSDs, and the reply must come within the total. */
   private static final int STEPS = 3;
 
+  /** Continues a truncate once all writers know of it. */
+  record NoticeEnded(Runnable resume) implements FileCommand.Local {}
+
   /**
    * Runs a truncate, or resumes one that an earlier attempt has committed. The truncate stays
    * pending if an OSD cannot apply it yet. Pass the result through {@link #clientReply}.
@@ -45,15 +52,11 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
                     ? new VolumeCommand.Describe(file.inode(), r)
                     : new VolumeCommand.Held(holder, new VolumeCommand.Describe(file.inode(), r)))
         .thenApply(found -> t.knowsSpans() ? found : unlessSpread(found))
-        .thenCompose(this::ifAllOsdsReply)
         .thenCompose(
             found ->
-                found instanceof Result.Ok<AttributesAndLayout>
-                    ? commitTruncate(t, false)
-                    : t.attempt().again()
-                        ? commitTruncate(t, true)
-                            .thenApply(committed -> isUnknown(committed) ? found : committed)
-                        : CompletableFuture.completedFuture(found))
+                found instanceof Result.Ok<AttributesAndLayout>(var d)
+                    ? probeAndCommit(t, d)
+                    : unlessCommitted(t, found))
         .thenCompose(this::tryFinish);
   }
 
@@ -89,18 +92,72 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
     return committed instanceof Result.Failed<AttributesAndLayout> f && f.errno() == Errno.EAGAIN;
   }
 
-  private CompletionStage<Result<AttributesAndLayout>> ifAllOsdsReply(
-      Result<AttributesAndLayout> found) {
-    if (!(found instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d))) {
-      return CompletableFuture.completedFuture(found);
-    }
-    return (d.pendingCut().isPresent() ? completePending(d, d.pendingCut().get()) : probe(d))
-        .thenApply(
-            failure -> failure.<Result<AttributesAndLayout>>map(Result.Failed::as).orElse(found));
+  /** Returns a failure, or the result of an earlier attempt of the truncate. */
+  private CompletionStage<Result<AttributesAndLayout>> unlessCommitted(
+      FileCommand.Truncate t, Result<AttributesAndLayout> failure) {
+    return t.attempt().again()
+        ? commitTruncate(t, true, 0)
+            .thenApply(committed -> isUnknown(committed) ? failure : committed)
+        : CompletableFuture.completedFuture(failure);
   }
 
-  private CompletionStage<Optional<Result.Failed<Done>>> probe(AttributesAndLayout d) {
+  private CompletionStage<Result<AttributesAndLayout>> probeAndCommit(
+      FileCommand.Truncate t, AttributesAndLayout d) {
+    if (d.pendingCut().isPresent()) {
+      return completePending(d, d.pendingCut().get())
+          .thenCompose(
+              failure ->
+                  failure.isEmpty()
+                      ? commitTruncate(t, false, 0)
+                      : unlessCommitted(t, failure.get().as()));
+    }
+    return probe(d)
+        .thenCompose(
+            failures ->
+                failures.isEmpty() ? commitTruncate(t, false, 0) : commitWithout(t, d, failures));
+  }
+
+  /**
+   * Drops unreachable parts from the layout, if they lie beyond the old and the new size. They
+   * would still accept writes with the old epoch, so the truncate ends only when all writers know
+   * of it.
+   */
+  private CompletionStage<Result<AttributesAndLayout>> commitWithout(
+      FileCommand.Truncate t, AttributesAndLayout d, Map<OsdId, Result.Failed<Done>> failures) {
+    ReplicaLocationList layout = d.xlocs().orElseThrow();
+    long used =
+        Math.max(
+            Math.max(t.sizeBytes(), t.writtenBytes()),
+            Math.max(d.attributes().sizeBytes(), layout.permanentBytes()));
+    Optional<Result.Failed<Done>> needed =
+        layout.osdsInUse(used).stream()
+            .flatMap(part -> Stream.ofNullable(failures.get(part)))
+            .findFirst();
+    if (needed.isPresent()) {
+      return unlessCommitted(t, needed.get().as());
+    }
+    long from =
+        failures.keySet().stream()
+            .mapToLong(part -> layout.nextObject(layout.osds().indexOf(part), 0))
+            .min()
+            .orElseThrow();
+    return then(
+        commitTruncate(t, false, from),
+        committed -> {
+          CompletableFuture<Result<AttributesAndLayout>> known = new CompletableFuture<>();
+          peers.tellSelf(
+              FileCommand.TRUNCATE_NOTICE,
+              new NoticeEnded(() -> known.complete(Result.ok(committed))));
+          return known;
+        });
+  }
+
+  private CompletionStage<Map<OsdId, Result.Failed<Done>>> probe(AttributesAndLayout d) {
     return truncateOsds(d, new PendingTruncate(NO_EPOCH, 0), nextEpoch(d));
+  }
+
+  private static Optional<Result.Failed<Done>> first(Map<OsdId, Result.Failed<Done>> failures) {
+    return failures.values().stream().findFirst();
   }
 
   private static int nextEpoch(AttributesAndLayout d) {
@@ -115,6 +172,7 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
   private CompletionStage<Optional<Result.Failed<Done>>> completePending(
       AttributesAndLayout d, PendingTruncate truncation) {
     return truncateOsds(d, truncation, nextEpoch(d))
+        .thenApply(TruncateCoordinator::first)
         .thenCompose(
             failure -> {
               if (failure.isEmpty()) {
@@ -127,7 +185,7 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
               }
               return failure.get().errno() == Errno.EAGAIN
                   ? CompletableFuture.completedFuture(failure)
-                  : probe(d);
+                  : probe(d).thenApply(TruncateCoordinator::first);
             });
   }
 
@@ -136,7 +194,7 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
   }
 
   private CompletionStage<Result<AttributesAndLayout>> commitTruncate(
-      FileCommand.Truncate t, boolean repeats) {
+      FileCommand.Truncate t, boolean repeats, long unusedFromObject) {
     return askVolume(
         r ->
             new VolumeCommand.Once(
@@ -149,7 +207,8 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
                     r,
                     repeats,
                     t.gaplessFrom(),
-                    t.gaplessEpoch())));
+                    t.gaplessEpoch(),
+                    unusedFromObject)));
   }
 
   CompletionStage<Result<AttributesAndLayout>> describe() {
@@ -180,20 +239,20 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
         && d.pendingCut().isPresent()) {
       PendingTruncate truncation = d.pendingCut().get();
       return truncateOsds(d, truncation, NO_EPOCH)
-          .thenApply(outcome -> finish(d, truncation, outcome));
+          .thenApply(outcome -> finish(d, truncation, first(outcome)));
     }
     return CompletableFuture.completedFuture(described);
   }
 
   /**
-   * Sends the truncate to all OSDs, and returns the first failure.
+   * Sends the truncate to all parts in use, and returns the failures.
    *
    * @param nextEpoch announces the truncate that is committed next, or is {@link #NO_EPOCH}
    */
-  private CompletionStage<Optional<Result.Failed<Done>>> truncateOsds(
+  private CompletionStage<Map<OsdId, Result.Failed<Done>>> truncateOsds(
       AttributesAndLayout d, PendingTruncate truncation, int nextEpoch) {
-    List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
-    for (OsdId osd : d.xlocs().map(ReplicaLocationList::osds).orElse(List.of())) {
+    Map<OsdId, CompletableFuture<Result<Done>>> answers = new LinkedHashMap<>();
+    for (OsdId osd : d.xlocs().map(ReplicaLocationList::osdsInUse).orElse(List.of())) {
       CompletionStage<Result<Done>> answer =
           peers.askReplica(
               osd,
@@ -207,7 +266,8 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
                       0,
                       nextEpoch),
               timeout.dividedBy(STEPS));
-      answers.add(
+      answers.put(
+          osd,
           answer
               .exceptionally(
                   e ->
@@ -216,15 +276,16 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
               .thenApply(TruncateCoordinator::busyAsRetry)
               .toCompletableFuture());
     }
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all -> {
-              for (CompletableFuture<Result<Done>> a : answers) {
-                if (a.join() instanceof Result.Failed<Done> f) {
-                  return Optional.of(f);
+              Map<OsdId, Result.Failed<Done>> failures = new LinkedHashMap<>();
+              for (var answer : answers.entrySet()) {
+                if (answer.getValue().join() instanceof Result.Failed<Done> f) {
+                  failures.put(answer.getKey(), f);
                 }
               }
-              return Optional.empty();
+              return failures;
             });
   }
 

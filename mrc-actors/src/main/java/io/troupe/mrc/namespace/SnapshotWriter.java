@@ -127,7 +127,7 @@ public final class SnapshotWriter {
   /** Whether all OSDs of a file would preserve what a truncate removes. */
   boolean mayTruncate(ReplicaLocationList xlocs) {
     return !rules.contains(SnapshotSafetyRule.WAIT_FOR_UNINFORMED_STORES)
-        || xlocs.osds().stream().map(OsdId::store).allMatch(installed().informed()::contains);
+        || xlocs.osdsInUse().stream().map(OsdId::store).allMatch(installed().informed()::contains);
   }
 
   void setTruncatePending(long inode, boolean isPending) {

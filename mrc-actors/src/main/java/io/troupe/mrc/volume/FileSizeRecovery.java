@@ -3,7 +3,6 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
@@ -159,14 +158,15 @@ final class FileSizeRecovery {
   }
 
   private void collect(Mark mark, Consumer<SyncedSizeAndMtime> done, Runnable failed) {
-    Optional<ReplicaLocationList> location =
+    // A writer reports its size when it reaches a further part.
+    Optional<List<OsdId>> parts =
         namespace.describe(mark.inode())
                 instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout file)
-            ? file.xlocs()
+            ? file.xlocs().map(layout -> layout.osdsInUse(file.attributes().sizeBytes()))
             : Optional.empty();
     collect(
         mark.inode(),
-        new ArrayDeque<>(location.map(ReplicaLocationList::osds).orElse(List.of())),
+        new ArrayDeque<>(parts.orElse(List.of())),
         SyncedSizeAndMtime.NONE,
         done,
         failed);

@@ -8,6 +8,7 @@ import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.FileSizeLocationUpdater;
 import io.troupe.mrc.namespace.NamespaceReader;
+import io.troupe.mrc.namespace.NamespaceWriter;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -102,6 +103,30 @@ final class LayoutGrowthGuard {
     opens.holdOpens(c.inode());
     records.setLayout(c.inode(), c.layout());
     return Result.ok(c.layout());
+  }
+
+  /**
+   * Begins a truncate. A shorter layout must share its commit, because only the truncate may
+   * discard the unreported writes that the dropped parts have.
+   */
+  Result<AttributesAndLayout> beginTruncate(NamespaceWriter n, VolumeCommand.BeginTruncate c) {
+    if (c.unusedFromObject() == 0
+        || !(n.sizes().describe(c.inode()) instanceof Result.Ok<AttributesAndLayout>(var file))) {
+      return n.beginTruncate(c, opens.writtenBytes(c));
+    }
+    ReplicaLocationList layout = file.xlocs().orElseThrow();
+    long used = Math.max(file.attributes().sizeBytes(), namespace.largestSize(c.inode()));
+    if (used > c.unusedFromObject() * layout.striping().objectSizeBytes()) {
+      return Result.failed(
+          Errno.EAGAIN,
+          "an OSD with data of file " + c.inode() + " or of its snapshots is unreachable");
+    }
+    return n.beginTruncate(c, opens.writtenBytes(c))
+        .map(
+            _ -> {
+              n.sizes().setLayout(c.inode(), layout.shortened(c.unusedFromObject()));
+              return n.sizes().describe(c.inode()).orThrow();
+            });
   }
 
   private static boolean allows(LayoutGrowthLimits limits, VolumeCommand.SetLayout c) {

@@ -634,7 +634,7 @@ final class MetadataPartitionServer {
               return c.repeats()
                   ? Result.failed(
                       Errno.EAGAIN, "the MRC has no record of the truncate that is being retried")
-                  : n.beginTruncate(c, partitionOpenFileTracker.writtenBytes(c));
+                  : layouts.beginTruncate(n, c);
             },
             result -> c.replyTo().tell(result.map(file -> withOpeners(file, c))))
         .synced();

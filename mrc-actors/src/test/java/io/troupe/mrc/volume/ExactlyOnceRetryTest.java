@@ -317,7 +317,7 @@ final class ExactlyOnceRetryTest {
                     0,
                     1,
                     new VolumeCommand.BeginTruncate(
-                        file, 7, Optional.empty(), 0, r, true, Optional.empty(), 0)));
+                        file, 7, Optional.empty(), 0, r, true, Optional.empty(), 0, 0)));
 
     volume.assertRefused(Errno.EAGAIN, repeat);
     assertThat(volume.attributes(file).orThrow().sizeBytes()).isZero();

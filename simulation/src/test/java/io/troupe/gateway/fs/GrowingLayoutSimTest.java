@@ -28,6 +28,7 @@ import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.transport.ObjectResponder;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -335,6 +336,53 @@ final class GrowingLayoutSimTest {
   }
 
   @Test
+  void anOfflinePartBlocksATruncateOnlyIfItHasData() throws IOException {
+    Run run = withUnwrittenSpans();
+    SimOsd offline = run.osd(run.partOnAFurtherOsd());
+    offline.dropCommands(_ -> true);
+    assertThat(run.sim.call(run.file.mount, fs -> fs.truncate(run.sim.inode, OBJECT)))
+        .isInstanceOf(Result.Failed.class);
+    offline.dropCommands(_ -> false);
+    run.truncate(OBJECT);
+    run.sim.pass(5);
+    offline.dropCommands(_ -> true);
+
+    run.sim.call(run.sim.second, fs -> fs.open(run.sim.inode, true)).orThrow();
+    offline.dropCommands(_ -> false);
+    run.write(run.file, 1, 39, 2).orThrow();
+
+    ScriptedClusterSim.File reader = run.sim.open(run.sim.second);
+    assertThat(run.read(reader, 0, 1)).containsOnly(0);
+    assertThat(run.read(reader, 1, 39)).containsOnly(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {6, 30})
+  void anOfflinePartBeyondTheSizeDoesNotBlockItsRecovery(int syncs) throws IOException {
+    Run run = withUnwrittenSpans();
+    run.truncate(0);
+    run.sim.await(run.file.close()).orThrow();
+    ScriptedClusterSim.File log = run.sim.open(run.sim.first);
+    MemorySegment data = MemorySegment.ofArray(new byte[OBJECT / 8]);
+    long size = syncs * data.byteSize();
+    for (long at = 0; at < size; at += data.byteSize()) {
+      long offset = at;
+      run.sim.call(log.mount, fs -> fs.write(log.handle, offset, data, false)).orThrow();
+      run.sim.await(log.fsync()).orThrow();
+    }
+    if (size < OBJECT) {
+      run.osd(run.partOnAFurtherOsd()).dropCommands(_ -> true);
+    }
+
+    log.mount.killFor(Duration.ofHours(1));
+    run.sim.pass(60);
+
+    run.sim.open(run.sim.second);
+    assertThat(run.sim.cluster.mrc.describe(run.sim.inode).attributes().sizeBytes())
+        .isEqualTo(size);
+  }
+
+  @Test
   void anOsdIsDrainedOntoOsdsThatHaveOtherParts() throws IOException {
     Run run = new Run();
     for (int object = 0; object < 60; object += 5) {
@@ -393,6 +441,13 @@ final class GrowingLayoutSimTest {
 
     void fillOsdOf(long object) {
       osd(layout().osdOf(object)).fill();
+    }
+
+    OsdId partOnAFurtherOsd() {
+      return layout().osdsInUse().stream()
+          .filter(part -> !layout().osdsInUse(0).contains(part.store()))
+          .findFirst()
+          .orElseThrow();
     }
 
     SimOsd osd(OsdId part) {
