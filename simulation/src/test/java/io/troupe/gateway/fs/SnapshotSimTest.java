@@ -43,6 +43,20 @@ final class SnapshotSimTest {
   }
 
   @Test
+  void theSegmentIndexCoversSnapshotsMigrationsAndGrowingLayouts() {
+    SeededSimulationRunner.each(
+        60,
+        seed ->
+            new SnapshotSim(
+                    seed,
+                    ClusterSimSafetyRules.ALL,
+                    SnapshotSimFocus.of(seed),
+                    ClusterSimSettings.DEFAULT.withShortSpans(),
+                    ClusterSim::indexSegments)
+                .run());
+  }
+
+  @Test
   void removalFreesTheExclusiveBytes() {
     AtomicLong freed = new AtomicLong();
 
