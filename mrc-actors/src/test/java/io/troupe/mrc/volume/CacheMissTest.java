@@ -72,13 +72,17 @@ class CacheMissTest {
               .inode();
       coldInode = name.equals(COLD) ? inode : coldInode;
     }
-    store.checkpoint(dir.resolve("cold"));
+    restartCold("cold");
+    complete(CacheMissTest::changeRoot);
+  }
+
+  private void restartCold(String name) throws IOException {
+    store.checkpoint(dir.resolve(name));
     store.close();
     start(
         Store.open(
-            withoutPageCache(Disk.class, LocalDirectoryDisk.in(dir.resolve("cold"))),
+            withoutPageCache(Disk.class, LocalDirectoryDisk.in(dir.resolve(name))),
             StoreOptions.small()));
-    complete(CacheMissTest::changeRoot);
   }
 
   @AfterEach
@@ -226,6 +230,27 @@ class CacheMissTest {
     assertThat(server.batches().inFlightBatch()).as("holders do not expire").isPresent();
     assertThat(this.<Attributes>send(r -> new VolumeCommand.GetAttributes(ROOT, r))).hasSize(1);
     await(later);
+    assertThat(replies).hasSize(1);
+  }
+
+  @Test
+  void aReadThatMissesDoesNotKeepHoldersFromExpiring() {
+    this.<Attributes>send(r -> new VolumeCommand.GetAttributes(coldInode, r));
+
+    assertThat(loads).hasSize(1);
+    assertThat(server.batches().inFlightBatch()).isEmpty();
+  }
+
+  @Test
+  void aMissWhileABatchIsStartedDoesNotRepeatTheRequest() throws IOException {
+    restartCold("again");
+
+    var replies =
+        this.<Attributes>send(r -> new VolumeCommand.Link(coldInode, ROOT, Name.of("link"), r));
+    await(replies).orThrow();
+    this.<Done>complete(VolumeCommand.Sync::new);
+
+    assertThat(loads).isEmpty();
     assertThat(replies).hasSize(1);
   }
 }
