@@ -49,9 +49,14 @@ final class ClosedFileDataSimTest {
 
     Run(SimMount.Kind kind, long seed, ClusterSimSafetyRules rules, long memoryBytes)
         throws IOException {
+      this(kind, seed, rules, memoryBytes, 0);
+    }
+
+    Run(SimMount.Kind kind, long seed, ClusterSimSafetyRules rules, long memoryBytes, int sets)
+        throws IOException {
       List<SimMount.Kind> kinds = List.of(kind, SimMount.Kind.CLOSE_TO_OPEN);
       ClusterSimScenario quiet =
-          ClusterSimScenario.quiet(MetadataDurability.INTERVAL, 1, 0, memoryBytes, kinds, true);
+          ClusterSimScenario.quiet(MetadataDurability.INTERVAL, 1, sets, memoryBytes, kinds, true);
       cluster = new ClusterSim(seed, rules, events -> quiet);
       cluster.startServers();
       cluster.setNetwork(SimNetworkLink.Profile.RELIABLE);
@@ -199,8 +204,8 @@ final class ClosedFileDataSimTest {
     run.assertContent(bytes(LENGTH, 1));
   }
 
-  private static Run withReserves(long seed) throws IOException {
-    Run run = new Run(SimMount.Kind.DEFERRING, seed, ClusterSimSafetyRules.ALL, 1 << 20);
+  private static Run withReserves(long seed, int sets) throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING, seed, ClusterSimSafetyRules.ALL, 1 << 20, sets);
     run.cluster.osds.forEach(SimOsd::keepReserve);
     run.losePowerAtOsds(0);
     run.pass(5);
@@ -219,7 +224,7 @@ final class ClosedFileDataSimTest {
   @ValueSource(ints = {0, 60})
   void aCopyOnAFullOsdOutlastsItsOriginalAndTheClientsMachine(int pauseSeconds) throws IOException {
     for (long seed = 1; seed <= SEEDS; seed++) {
-      Run run = withReserves(seed);
+      Run run = withReserves(seed, 0);
       copyOntoFullOsds(run, SimOsd::fillToReserve);
       run.pass(pauseSeconds);
 
@@ -231,9 +236,42 @@ final class ClosedFileDataSimTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void removalsWorkAfterManyClosedFilesHaveReachedFullReplicaSets(boolean refusesCopies)
+      throws IOException {
+    for (long seed = 1; seed <= 3; seed++) {
+      Run run = withReserves(seed, ClusterSimScenario.OSDS);
+      run.cluster.clusterFaultInjector.countScriptedFault();
+      long tree = makeDirectory(run, run.directory, "tree");
+      copyOntoFullOsds(run, SimOsd::fillToReserve);
+      for (int i = 0; refusesCopies && i < 20; i++) {
+        run.cluster.osds.forEach(SimOsd::fill); // one random member each time
+      }
+      int accepted = 0;
+      for (int i = 0; i < 40; i++) {
+        accepted += tryWriteFile(run, tree, Name.of("f" + i)) ? 1 : 0;
+      }
+      assertThat(accepted).isGreaterThan(2);
+      run.pass(20);
+
+      run.call(run.writer, fs -> fs.unlink(run.directory, ORIGINAL)).orThrow();
+      assertThat(deleteRecursively(run, run.directory, Name.of("tree"))).isEqualTo(41);
+
+      assertFails(run.call(run.other, fs -> fs.lookup(run.directory, ORIGINAL)), Errno.ENOENT);
+      if (refusesCopies) {
+        run.cluster.osds.forEach(SimOsd::heal);
+      }
+      run.call(run.writer, VolumeFileSystem::sync).orThrow();
+      run.writer.losePower(1, () -> {});
+      run.losePowerAtOsds(0);
+      run.assertContent(bytes(LENGTH, 1));
+    }
+  }
+
   @Test
   void anUnlinkDoesNotOvertakeACopyForWhichNoReserveIsLeft() throws IOException {
-    Run run = withReserves(1);
+    Run run = withReserves(1, 0);
     run.cluster.clusterFaultInjector.countScriptedFault();
     copyOntoFullOsds(run, SimOsd::fill);
     run.pass(60);
@@ -246,7 +284,7 @@ final class ClosedFileDataSimTest {
 
   @Test
   void theMountsNextProcessStoresAClosedFileOnAFullOsd() throws IOException {
-    Run run = withReserves(1);
+    Run run = withReserves(1, 0);
     copyOntoFullOsds(run, SimOsd::fillToReserve);
 
     run.writer.killFor(Duration.ofMillis(100));
@@ -257,7 +295,7 @@ final class ClosedFileDataSimTest {
 
   @Test
   void aMountThatHasUsedTheReserveFailsWritesButNoMetadataChanges() throws IOException {
-    Run run = withReserves(1);
+    Run run = withReserves(1, 0);
     copyOntoFullOsds(run, SimOsd::fillToReserve);
     run.pass(60);
 
@@ -273,7 +311,7 @@ final class ClosedFileDataSimTest {
   @ValueSource(booleans = {false, true})
   void aTreeOfStoredAndBufferedFilesCanBeDeletedFromFullOsds(boolean isRecalled)
       throws IOException {
-    Run run = withReserves(1);
+    Run run = withReserves(1, 0);
     long tree = makeDirectory(run, run.directory, "tree");
     long stored = makeDirectory(run, tree, "stored");
     writeFiles(run, stored, "old");
@@ -303,6 +341,15 @@ final class ClosedFileDataSimTest {
   }
 
   /** Creates an empty file, and one with data. */
+  private static boolean tryWriteFile(Run run, long parent, Name name) {
+    OpenedFile file =
+        run.call(run.writer, fs -> fs.create(parent, name, 0644, Caller.ROOT, true, false))
+            .orThrow();
+    MemorySegment data = MemorySegment.ofArray(bytes(LENGTH, 1));
+    Result<?> written = run.call(run.writer, fs -> fs.write(file.handle(), 0, data, false));
+    return run.close(run.writer, file) instanceof Result.Ok<?> && written instanceof Result.Ok<?>;
+  }
+
   private static void writeFiles(Run run, long parent, String prefix) {
     for (int i = 0; i < 2; i++) {
       Name name = Name.of(prefix + i);

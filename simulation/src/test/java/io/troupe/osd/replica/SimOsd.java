@@ -636,13 +636,12 @@ public final class SimOsd {
     store.fill();
   }
 
-  /** See {@link SimObjectStore#keepReserve}; not for a replica set. */
   public void keepReserve() {
-    ((SimOsdStorage.Unreplicated) store).store().keepReserve();
+    store.keepReserve();
   }
 
   public void fillToReserve() {
-    ((SimOsdStorage.Unreplicated) store).store().fillToReserve();
+    store.fillToReserve();
   }
 
   /** See {@link SimObjectStore#refuseStartRecords}; not for a replica set. */

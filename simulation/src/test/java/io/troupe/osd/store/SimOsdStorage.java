@@ -64,6 +64,12 @@ public interface SimOsdStorage {
   /** Makes the disk full for data writes. */
   void fill();
 
+  /** Gives the disks a recovery reserve, from the next start on. */
+  void keepReserve();
+
+  /** Fills the disks as far as clients can. */
+  void fillToReserve();
+
   /** Restores free space and cancels all injected faults. */
   void heal();
 
@@ -142,6 +148,16 @@ public interface SimOsdStorage {
     @Override
     public void fill() {
       store.fill();
+    }
+
+    @Override
+    public void keepReserve() {
+      store.keepReserve();
+    }
+
+    @Override
+    public void fillToReserve() {
+      store.fillToReserve();
     }
 
     @Override

@@ -68,7 +68,7 @@ public final class SimReplicaSet implements SimOsdStorage {
   private final Random random;
   private final Set<Rule> rules = EnumSet.allOf(Rule.class);
   private final BiConsumer<Duration, Runnable> later;
-  private final ObjectStore.Sizes sizes;
+  private ObjectStore.Sizes sizes;
   private final SimReplicaNetwork network;
   private final SimReplicaSetMachines members;
   private final Deque<Runnable> syncs = new ArrayDeque<>();
@@ -152,7 +152,7 @@ public final class SimReplicaSet implements SimOsdStorage {
     if (random.nextBoolean()) {
       network.deliverOne();
     }
-    if (++waits > LONG_WAIT && unavailableMembers() > 1) {
+    if (!members.hasOnlyReserves && ++waits > LONG_WAIT && unavailableMembers() > 1) {
       members.all().forEach(m -> m.isFull = false);
     }
     if (waits > ENDLESS_WAIT) {
@@ -499,7 +499,19 @@ public final class SimReplicaSet implements SimOsdStorage {
   }
 
   @Override
+  public void keepReserve() {
+    sizes = new ObjectStore.Sizes(SEGMENT_BYTES, 1, 1 << 20, 0, sizes.inlineBlocks(), 16);
+  }
+
+  @Override
+  public void fillToReserve() {
+    members.hasOnlyReserves = true;
+    store.space().changed();
+  }
+
+  @Override
   public void heal() {
+    members.hasOnlyReserves = false;
     for (Machine m : members.all()) {
       m.isFull = false;
       m.disk.inject(SimSegmentDisk.Fault.NONE, 0);

@@ -78,6 +78,9 @@ final class SimReplicaSetMachines {
   /** The node outside the set. A node that has left later rejoins empty. */
   private NodeId spare = node(VOTERS);
 
+  /** All members report that they are full, but may still take copies. */
+  boolean hasOnlyReserves;
+
   SimReplicaSetMachines(Random random, Set<SimReplicaSet.Rule> rules, SimReplicaNetwork network) {
     this.random = random;
     this.rules = rules;
@@ -182,7 +185,9 @@ final class SimReplicaSetMachines {
     /** Includes the master's own disk. */
     @Override
     public long freeBytes() {
-      return all.stream().anyMatch(m -> m.isFull && m.votes && m.isStaying) ? 0 : 1L << 30;
+      return hasOnlyReserves || all.stream().anyMatch(m -> m.isFull && m.votes && m.isStaying)
+          ? 0
+          : 1L << 30;
     }
 
     @Override
