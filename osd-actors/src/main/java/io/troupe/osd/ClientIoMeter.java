@@ -143,5 +143,10 @@ final class ClientIoMeter {
     public Optional<CertificateSubject> untrustedClient() {
       return client.untrustedClient();
     }
+
+    @Override
+    public boolean knowsSpans() {
+      return client.knowsSpans();
+    }
   }
 }

@@ -21,6 +21,11 @@ final class InFlightOsdRequest implements ObjectResponder {
 
     void failed(InFlightOsdRequest request, Errno errno, String detail);
 
+    /** See {@link ObjectResponder#knowsSpans}. */
+    default boolean knowsSpans() {
+      return true;
+    }
+
     /** See {@link ObjectResponder#untrustedClient}. */
     default Optional<CertificateSubject> untrustedClient() {
       return Optional.empty();
@@ -71,6 +76,11 @@ final class InFlightOsdRequest implements ObjectResponder {
   @Override
   public Optional<CertificateSubject> untrustedClient() {
     return replySink.untrustedClient();
+  }
+
+  @Override
+  public boolean knowsSpans() {
+    return replySink.knowsSpans();
   }
 
   boolean isWaiting() {

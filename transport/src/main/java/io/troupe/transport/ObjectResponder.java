@@ -41,4 +41,9 @@ public interface ObjectResponder {
   default Optional<CertificateSubject> untrustedClient() {
     return Optional.empty();
   }
+
+  /** Returns false if the requester is of a release before 0.4. */
+  default boolean knowsSpans() {
+    return true;
+  }
 }

@@ -621,6 +621,11 @@ final class ObjectStreamServerProtocol {
     }
 
     @Override
+    public boolean knowsSpans() {
+      return frame.version() >= FrameVersion4.NUMBER;
+    }
+
+    @Override
     public void ok(InFlightOsdRequest request, MemorySegment bytes, ObjectIoResult result) {
       connectedStreamClient.answered(request);
       reply(connectedStreamClient, frame.success(result, bytes), bytes);

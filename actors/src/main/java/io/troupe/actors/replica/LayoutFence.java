@@ -16,6 +16,10 @@ public record LayoutFence(int layoutVersion, long fromObject) {
   /** The detail of a rejected write. Its EAGAIN makes clients of all releases fetch the layout. */
   public static final String REJECTION = "the write has an outdated layout";
 
+  /** The detail of a rejected read. Only a client before release 0.4 reads moved objects. */
+  public static final String UPGRADE_NEEDED =
+      "the file has grown onto further OSDs; upgrade this client to release 0.4 or later";
+
   /** A replay keeps the version of its write, so one merged fence would reject valid replays. */
   private static final int MAX_PER_REPLICA = 16;
 
@@ -23,10 +27,11 @@ public record LayoutFence(int layoutVersion, long fromObject) {
     return failure.errno() == Errno.EAGAIN && failure.detail().contains(REJECTION);
   }
 
-  public boolean rejects(ObjectRequest write) {
-    return write.target() instanceof ObjectTarget.File
-        && write.viewVersion() < layoutVersion
-        && write.object() >= fromObject;
+  /** Whether the request may concern a moved object. A cache request lists many objects. */
+  public boolean rejects(ObjectRequest request) {
+    return request.target() instanceof ObjectTarget.File
+        && request.viewVersion() < layoutVersion
+        && (request.object() >= fromObject || request instanceof ObjectRequest.CacheCall);
   }
 
   /** Returns fences that reject at least the writes that this one or the given ones reject. */

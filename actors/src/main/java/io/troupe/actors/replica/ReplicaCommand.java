@@ -106,11 +106,13 @@ public sealed interface ReplicaCommand {
    * @param checks scrub instead: read all replicas of objects for a few tenths of a second, and
    *     repair bad ones. A list of segment or shard files then has their lengths. Older releases
    *     ignore it
+   * @param knowsSpans false from a client before release 0.4, which a fenced replica refuses
    */
   record FindExtents(
       long fromObject,
       ActorRef<Result<ReplicaExtents>> replyTo,
-      @AddedInLaterRelease boolean checks)
+      @AddedInLaterRelease boolean checks,
+      @AddedInLaterRelease boolean knowsSpans)
       implements ReplicaCommand {}
 
   /**

@@ -187,6 +187,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
         layout,
         sizeBytes,
         (osd, from) ->
-            cluster.askReplica(osd, file, r -> new ReplicaCommand.FindExtents(from, r, false)));
+            cluster.askReplica(
+                osd, file, r -> new ReplicaCommand.FindExtents(from, r, false, true)));
   }
 }

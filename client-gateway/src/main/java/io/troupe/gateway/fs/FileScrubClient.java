@@ -57,7 +57,7 @@ record FileScrubClient(
                 cluster.askReplica(
                     osd,
                     file,
-                    r -> new ReplicaCommand.FindExtents(fromObject, r, true),
+                    r -> new ReplicaCommand.FindExtents(fromObject, r, true, true),
                     remaining));
     return then(
         answer,

@@ -152,7 +152,7 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
                         .<Result<ReplicaExtents>>askReplica(
                             part,
                             file.file(),
-                            r -> new ReplicaCommand.FindExtents(0, r, false),
+                            r -> new ReplicaCommand.FindExtents(0, r, false, true),
                             PROBE_TIMEOUT)
                         .handle((reply, _) -> reply instanceof Result.Ok<ReplicaExtents>));
   }

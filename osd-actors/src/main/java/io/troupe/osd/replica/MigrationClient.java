@@ -418,7 +418,7 @@ public final class MigrationClient {
         this.<ReplicaExtents, ReplicaExtents>ask(
                 where.targetOf(remoteCall.fromObject()),
                 file,
-                r -> new ReplicaCommand.FindExtents(remoteCall.fromObject(), r, true),
+                r -> new ReplicaCommand.FindExtents(remoteCall.fromObject(), r, true, true),
                 e -> e.below(where.endOfRange(remoteCall.fromObject())))
             .thenAccept(remoteCall.replyTo()::tell);
   }
@@ -438,7 +438,7 @@ public final class MigrationClient {
                       t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot(), t.nextEpoch()));
       case ReplicaRequest.Describe d -> forward(to, file, d, ReplicaCommand.Describe::new);
       case ReplicaRequest.FindExtents f ->
-          forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r, false));
+          forward(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r, false, true));
       default -> throw new IllegalArgumentException("cannot be forwarded: " + request);
     }
   }

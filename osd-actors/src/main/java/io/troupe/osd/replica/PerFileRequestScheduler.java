@@ -278,6 +278,11 @@ final class PerFileRequestScheduler {
     return t.request().kind() == ObjectRequest.Kind.READ || isCacheRequest(t);
   }
 
+  /** Newer clients read no moved object, and must pass a fence whose layout was never stored. */
+  private boolean isFencedRead(ObjectRequestWithPayload t) {
+    return !t.responder().knowsSpans() && isRead(t) && replicaWriteHandler.isFenced(t.request());
+  }
+
   private static boolean isCacheRequest(ObjectRequestWithPayload t) {
     return t.request().kind() == ObjectRequest.Kind.CACHE;
   }
@@ -297,6 +302,8 @@ final class PerFileRequestScheduler {
           when isMigrated() && (!isRead(t.task()) || isCacheRequest(t.task())) ->
           // The client then fetches the new location and other changes.
           t.refuse(Errno.EAGAIN, "the data has migrated to another OSD");
+      case ReplicaRequest.ObjectIo t when isFencedRead(t.task()) ->
+          t.refuse(Errno.EAGAIN, LayoutFence.UPGRADE_NEEDED);
       case ReplicaRequest.ObjectIo t when isMigrated() -> forwardIfTargetServes(t);
       case ReplicaRequest.ObjectIo t when isCacheRequest(t.task()) ->
           objectVersionHandler.handle(t.task()).ifPresent(range -> startRead(range, t.task()));

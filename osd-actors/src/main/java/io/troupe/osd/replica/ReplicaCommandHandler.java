@@ -6,6 +6,7 @@ import static io.troupe.osd.replica.ReplicaEntity.refuse;
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
@@ -173,6 +174,9 @@ final class ReplicaCommandHandler {
           migrationContext.get().migrationClient().check(g, migrationContext.get().file(), f);
       case ReplicaCommand.FindExtents f when f.checks() ->
           disk.execute(() -> f.replyTo().tell(check(f.fromObject())));
+      // The client would take the objects of other spans for holes.
+      case ReplicaCommand.FindExtents f when !f.knowsSpans() && !objects.fences().isEmpty() ->
+          refuse(f, Errno.EAGAIN, LayoutFence.UPGRADE_NEEDED);
       case ReplicaCommand.FindExtents f ->
           core.submit(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
       case ReplicaCommand.CopyRange c ->

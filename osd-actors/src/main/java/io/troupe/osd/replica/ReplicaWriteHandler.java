@@ -110,9 +110,9 @@ final class ReplicaWriteHandler {
     }
   }
 
-  private boolean isFenced(ObjectRequest write) {
+  boolean isFenced(ObjectRequest request) {
     for (LayoutFence fence : objects.fences()) {
-      if (fence.rejects(write)) {
+      if (fence.rejects(request)) {
         return true;
       }
     }

@@ -170,7 +170,7 @@ record StreamShardClient(
         entities.ask(
             OsdId.of(osd),
             file(SegmentReplicaEntity.CONTROL_SEGMENT),
-            r -> new ReplicaCommand.FindExtents(first, r, true),
+            r -> new ReplicaCommand.FindExtents(first, r, true, true),
             LIST_TIMEOUT);
     return reply
         .thenApply(Result::orThrow)

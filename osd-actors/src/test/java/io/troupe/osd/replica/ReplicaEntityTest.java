@@ -14,7 +14,9 @@ import io.troupe.actors.id.MasterEpoch;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.DataSyncReply;
+import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
@@ -148,6 +150,13 @@ final class ReplicaEntityTest {
 
   /** Records a reply: data or an errno. */
   private static final class RecordingResponder implements ObjectResponder {
+    boolean knowsSpans = true;
+
+    @Override
+    public boolean knowsSpans() {
+      return knowsSpans;
+    }
+
     @Override
     public boolean begin() {
       return true;
@@ -839,5 +848,36 @@ final class ReplicaEntityTest {
 
   private long incarnation() throws ObjectStoreException {
     return store.open(FILE).incarnation();
+  }
+
+  @Test
+  void anOlderClientGetsNoZerosOrHolesBeyondAFence() throws Exception {
+    write(0, 0, 0, 7).ok();
+    TestProbe<Result<Long>> fenced = kit.createTestProbe();
+    replica.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), 0, fenced.ref()));
+    assertOk(fenced);
+
+    assertThat(askAsOlderClient(ObjectRequest.Kind.READ, 0, 1).ok()).containsExactly(7);
+    assertThat(askAsOlderClient(ObjectRequest.Kind.READ, 1, 1).failed()).isEqualTo(Errno.EAGAIN);
+    assertThat(askAsOlderClient(ObjectRequest.Kind.CACHE, 0, 1).failed()).isEqualTo(Errno.EAGAIN);
+    askAsOlderClient(ObjectRequest.Kind.READ, 1, 2).ok();
+    read(1, 0, 1).ok();
+
+    TestProbe<Result<ReplicaExtents>> extents = kit.createTestProbe();
+    replica.tell(new ReplicaCommand.FindExtents(0, extents.ref(), false, false));
+    assertFailed(extents, Errno.EAGAIN);
+    replica.tell(new ReplicaCommand.FindExtents(0, extents.ref(), false, true));
+    assertOk(extents);
+  }
+
+  private RecordingResponder askAsOlderClient(
+      ObjectRequest.Kind kind, int object, int layoutVersion) {
+    RecordingResponder responder = new RecordingResponder();
+    responder.knowsSpans = false;
+    ObjectRequest request =
+        ObjectRequest.of(
+            kind, ObjectTarget.live(FILE, 0, layoutVersion), new ObjectExtent(object, 0, 1));
+    replica.tell(new ObjectRequestWithPayload(request, MemorySegment.NULL, responder));
+    return responder;
   }
 }

@@ -322,7 +322,7 @@ final class SegmentReplicaEntityTest {
     TestProbe<Result<ReplicaExtents>> reply = kit.createTestProbe();
 
     spawn(SegmentReplicaEntity.CONTROL_SEGMENT)
-        .tell(new ReplicaCommand.FindExtents(0, reply.ref(), true));
+        .tell(new ReplicaCommand.FindExtents(0, reply.ref(), true, true));
 
     ReplicaExtents listed = reply.receiveMessage(TIMEOUT).orThrow();
     assertThat(listed.checked()).isTrue();

@@ -216,7 +216,8 @@ public final class SimMigrationTransport implements MigrationTransport {
                   new ReplicaCommand.Truncate(
                       t.epoch(), t.sizeBytes(), t.location(), r, t.lastSnapshot(), t.nextEpoch()));
       case ReplicaRequest.FindExtents f ->
-          forward(where.to(), f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r, false));
+          forward(
+              where.to(), f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r, false, true));
       default -> throw new AssertionError("cannot be forwarded: " + request);
     }
   }
