@@ -183,7 +183,9 @@ final class ClientVolumeComponents {
     CachedReadCoherence coherence =
         new CachedReadCoherence(holder, files, inode -> locks().isLocked(inode));
     this.cachedReads = new CachedReads(cluster, timer, coherence);
-    StripedIo io = unfenced.withFilter(next -> quiesce.guard(fence.wrap(cachedReads.wrap(next))));
+    StripedIo io =
+        unfenced.withFilter(
+            next -> quiesce.guard(fence.wrap(cachedReads.wrap(next), timer::nanos)));
     UncommittedWriteReplayer writeReplayer = new UncommittedWriteReplayer(io, memory, gateway);
     this.flush =
         new FileFlusher(cluster, mrc, retry, io::isAlive, rules, writeReplayer, changes.backlogs());

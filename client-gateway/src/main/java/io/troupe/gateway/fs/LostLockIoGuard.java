@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -164,10 +165,10 @@ final class LostLockIoGuard {
   }
 
   /**
-   * Wraps the OSD transport, so that no OSD begins a request for a locked file after the lease
-   * expires.
+   * Wraps the OSD transport, so that no OSD begins a change of a locked file after the lease
+   * expires, and no later read succeeds.
    */
-  ObjectIo wrap(ObjectIo below) {
+  ObjectIo wrap(ObjectIo below, LongSupplier nanos) {
     return new ObjectIo() {
       @Override
       public CompletionStage<Result<ObjectIoResult>> transfer(
@@ -182,13 +183,13 @@ final class LostLockIoGuard {
         if (isLost(inode)) {
           return CompletableFuture.completedFuture(failure(inode));
         }
-        return limit <= 0
-            ? failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode)
-            : below.transfer(
-                osd,
-                request,
-                memory,
-                limit < timeout.toNanos() ? Duration.ofNanos(limit) : timeout);
+        if (limit <= 0) {
+          return failed(Errno.EBUSY, "no MRC has confirmed the locks on inode " + inode);
+        }
+        Duration limited = limit < timeout.toNanos() ? Duration.ofNanos(limit) : timeout;
+        return limit < Long.MAX_VALUE && request.kind() == ObjectRequest.Kind.READ
+            ? readWithin(2 * limit, nanos, () -> below.transfer(osd, request, memory, limited))
+            : below.transfer(osd, request, memory, limited);
       }
 
       @Override
@@ -196,5 +197,20 @@ final class LostLockIoGuard {
         return below.isAlive(osd);
       }
     };
+  }
+
+  /**
+   * Has a read retried if it outlasts the lease. A slow stream extends its timeout, so it may have
+   * seen the writes of the lock's next owner.
+   */
+  static <T> CompletionStage<Result<T>> readWithin(
+      long leaseNanos, LongSupplier nanos, Supplier<CompletionStage<Result<T>>> read) {
+    long start = nanos.getAsLong();
+    return then(
+        read.get(),
+        value ->
+            nanos.getAsLong() - start > leaseNanos
+                ? failed(Errno.EBUSY, "a read took longer than the lease on its file's locks")
+                : CompletableFuture.completedFuture(Result.ok(value)));
   }
 }

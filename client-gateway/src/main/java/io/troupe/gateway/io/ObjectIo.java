@@ -19,8 +19,8 @@ public interface ObjectIo {
    * comes.
    *
    * @param memory has the request's length, and belongs to the call until the stage completes
-   * @param timeout applies twice, in the send queue and then at the OSD, which does not start the
-   *     request later
+   * @param timeout applies twice, in the send queue and then at the OSD, which does not start a
+   *     change later. A slow stream may extend it for a read
    */
   CompletionStage<Result<ObjectIoResult>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration timeout);
