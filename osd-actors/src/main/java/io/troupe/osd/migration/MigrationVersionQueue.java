@@ -109,12 +109,21 @@ final class MigrationVersionQueue {
 
   /** Ends a successful transfer, and returns whether it has copied existing versions. */
   boolean acknowledge() {
-    boolean isMirrored = inFlight.orElseThrow().isMirrored();
+    Transfer done = inFlight.orElseThrow();
     inFlight = Optional.empty();
-    if (isMirrored) {
-      creditBlocks = Math.min(0, creditBlocks) + WRITE_BLOCKS_PER_TRANSFER;
+    if (done.isMirrored()) {
+      creditBlocks = Math.min(0, creditBlocks) + creditFor(done);
     }
-    return !isMirrored;
+    return !done.isMirrored();
+  }
+
+  /** A transfer has one target, so in a split it leaves a backlog even if it is far from full. */
+  private int creditFor(Transfer transfer) {
+    int blocks =
+        transfer.blocks().values().stream()
+            .mapToInt(b -> Math.max(b.cardinality(), MIN_BLOCKS_PER_WRITE))
+            .sum();
+    return hasBacklog ? Math.min(blocks / 2, WRITE_BLOCKS_PER_TRANSFER) : WRITE_BLOCKS_PER_TRANSFER;
   }
 
   /** Queues the blocks of a failed transfer again. */
