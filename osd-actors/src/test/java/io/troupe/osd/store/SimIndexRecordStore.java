@@ -12,6 +12,7 @@ import io.troupe.lsm.Versioned;
 import io.troupe.lsm.WriteBatch;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,6 +44,8 @@ import org.jspecify.annotations.Nullable;
 public final class SimIndexRecordStore implements ObjectIndexRecordStore {
   static final List<String> INDICES =
       List.of("osd.object", "osd.inline", "osd.file", "osd.cut", "osd.deleted");
+
+  private static final byte[] STORE_KEY = "store".getBytes(StandardCharsets.US_ASCII);
 
   private record Pending(WriteBatch batch, Durability durability, CompletableFuture<Long> done) {}
 
@@ -531,6 +534,13 @@ public final class SimIndexRecordStore implements ObjectIndexRecordStore {
     pending.add(new Pending(batch, durability, done));
     if (!held) {
       step();
+    } else {
+      // The store waits for a reservation of segment numbers, on the simulator's only thread.
+      batch.visitPuts(
+          index("osd.store"),
+          (key, _) -> {
+            while (Arrays.equals(key, STORE_KEY) && !done.isDone() && step()) {}
+          });
     }
     return done;
   }
