@@ -35,7 +35,8 @@ record PartSplitter(
   CompletionStage<Result<FileMigrationProgress>> start() {
     return then(
         file.<LayoutGrowthLimits>askVolume(
-            r -> new VolumeCommand.GetGrowthLimits(file.file().inode(), false, r)),
+            // As for a release, so that the limits leave out what is only placed ahead.
+            r -> new VolumeCommand.GetGrowthLimits(file.file().inode(), true, r)),
         limits ->
             limits.maySpread()
                 ? probe(limits.file().xlocs().orElseThrow())
@@ -103,7 +104,8 @@ record PartSplitter(
     if (layout.isSpread()) {
       return ok(layout);
     }
-    long end = Math.ceilDiv(limits.fixedBytes(), layout.striping().objectSizeBytes());
+    long placed = Math.max(limits.fixedBytes(), layout.placedBytes());
+    long end = Math.ceilDiv(placed, layout.striping().objectSizeBytes());
     List<ReplicaLocationList.Span> spans = new ArrayList<>(layout.endingAt(end));
     spans.add(new ReplicaLocationList.Span(end + 1, spans.getLast().columns()));
     ReplicaLocationList spread =

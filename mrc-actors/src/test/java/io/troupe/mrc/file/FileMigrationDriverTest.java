@@ -29,6 +29,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaObjectSummary;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.FileLocationUpdateAck;
+import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.EntityProbes;
 import io.troupe.mrc.MrcNodeFixture;
@@ -42,7 +43,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,9 +56,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the choice of a migration's target against scripted OSDs. */
 final class FileMigrationDriverTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 3)), 7);
-  private static final OsdId SOURCE = new OsdId(new UUID(7, 1));
-  private static final OsdId LARGE = new OsdId(new UUID(7, 2));
-  private static final OsdId SMALL = new OsdId(new UUID(7, 3));
+  private static final OsdId SOURCE = new OsdId(new UUID(0x4007, Long.MIN_VALUE + 1));
+  private static final OsdId LARGE = new OsdId(new UUID(0x4007, Long.MIN_VALUE + 2));
+  private static final OsdId SMALL = new OsdId(new UUID(0x4007, Long.MIN_VALUE + 3));
   private static final FileMigrationProgress NOTHING =
       new FileMigrationProgress(Optional.empty(), false, 0, List.of());
   private static final long SIZE = 3L << 30;
@@ -136,21 +139,27 @@ final class FileMigrationDriverTest {
   }
 
   private void describe(int view, OsdId at) {
-    FileTime t = FileTime.EPOCH;
+    describe(layout(view, at));
+  }
+
+  private void describe(ReplicaLocationList layout) {
     entityProbes
         .expectVolumeCommand(VolumeCommand.Describe.class)
         .replyTo()
-        .tell(
-            Result.ok(
-                new AttributesAndLayout(
-                    new Attributes(
-                        FILE.inode(), FileType.REGULAR.bits() | 0644, 1, 0, 0, 0, SIZE, 0, t, t, t),
-                    Optional.of(
-                        new ReplicaLocationList(
-                            view,
-                            List.of(
-                                new ReplicaLocation(new StripingPolicy(4096, 1), List.of(at))))),
-                    Optional.empty())));
+        .tell(Result.ok(file(layout)));
+  }
+
+  private static ReplicaLocationList layout(int view, OsdId at) {
+    return new ReplicaLocationList(
+        view, List.of(new ReplicaLocation(new StripingPolicy(4096, 1), List.of(at))));
+  }
+
+  private static AttributesAndLayout file(ReplicaLocationList layout) {
+    FileTime t = FileTime.EPOCH;
+    return new AttributesAndLayout(
+        new Attributes(FILE.inode(), FileType.REGULAR.bits() | 0644, 1, 0, 0, 0, SIZE, 0, t, t, t),
+        Optional.of(layout),
+        Optional.empty());
   }
 
   /** Expects a status query, or a request to start a migration, at an OSD. */
@@ -276,5 +285,57 @@ final class FileMigrationDriverTest {
     assertThat(answer.join())
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ENOSPC));
+  }
+
+  @Test
+  void aDrainSplitsAFileThatFitsOnNoOsd() {
+    checkSplit(() -> fileMigrationDriver.migrateFrom(SOURCE));
+  }
+
+  @Test
+  void settingTheReplicasSplitsAFileThatFitsOnNoOsd() {
+    checkSplit(this::oneCopy);
+  }
+
+  private void checkSplit(Supplier<CompletionStage<Result<ReplicasStatus>>> request) {
+    publishView(true, 2L << 30, 2L << 30);
+    var started = request.get().toCompletableFuture();
+    describe(1, SOURCE);
+    expectMove(SOURCE, Optional.empty(), NOTHING);
+    ((ReplicaCommand.Describe) entityProbes.expectReplicaCommand().message())
+        .replyTo()
+        .tell(Result.ok(new ReplicaObjectSummary(0, 1, List.of(0L), SIZE)));
+    entityProbes
+        .expectVolumeCommand(VolumeCommand.GetGrowthLimits.class)
+        .replyTo()
+        .tell(Result.ok(new LayoutGrowthLimits(file(layout(1, SOURCE)), SIZE, true)));
+    nextMove().replyTo().tell(Result.ok(NOTHING));
+    nextMove().replyTo().tell(Result.ok(NOTHING));
+    VolumeCommand.SetLayout spread =
+        entityProbes.expectVolumeCommand(VolumeCommand.SetLayout.class);
+    assertThat(spread.layout().isSpread()).isTrue();
+    spread.replyTo().tell(Result.ok(spread.layout()));
+    ReplicaCommand.Move move = nextMove();
+    move.replyTo().tell(Result.ok(new FileMigrationProgress(move.to(), false, 5, move.splits())));
+    assertThat(started.join()).isEqualTo(Result.ok(new ReplicasStatus(1, 0, 5)));
+
+    var ended = request.get().toCompletableFuture();
+    describe(spread.layout());
+    expectMove(
+        SOURCE, Optional.empty(), new FileMigrationProgress(move.to(), true, SIZE, move.splits()));
+    VolumeCommand.Relocate noted = entityProbes.expectVolumeCommand(VolumeCommand.Relocate.class);
+    noted.replyTo().tell(Result.ok(new FileLocationUpdateAck(false)));
+    ReplicaLocationList after = spread.layout().moved(noted.from(), noted.to(), noted.splits());
+    describe(after);
+
+    assertThat(ended.join()).isEqualTo(Result.ok(new ReplicasStatus(2, 2, SIZE)));
+    assertThat(after.osds())
+        .allMatch(part -> after.bytesOn(part, 0, SIZE) == SIZE / 2)
+        .map(OsdId::store)
+        .containsExactlyInAnyOrder(LARGE, SMALL);
+  }
+
+  private ReplicaCommand.Move nextMove() {
+    return (ReplicaCommand.Move) entityProbes.expectReplicaCommand().message();
   }
 }

@@ -105,6 +105,7 @@ final class SnapshotSim {
   private final boolean splitsParts;
 
   private int names;
+  private int startedSplits;
 
   SnapshotSim(long seed, ClusterSimSafetyRules rules, SnapshotSimFocus focus) throws IOException {
     this(seed, rules, focus, ClusterSimSettings.DEFAULT, cluster -> {});
@@ -377,7 +378,11 @@ final class SnapshotSim {
             SimActorRefs.to(started -> count(event, started instanceof Result.Ok<?> ? 1 : 0))));
   }
 
-  /** Claims so much data that the split covers the whole layout, also beyond the file's size. */
+  int startedSplits() {
+    return startedSplits;
+  }
+
+  /** Claims so much data that the split covers the snapshots, also beyond the file's size. */
   private void split(FileId file, OsdId drawn) {
     OsdId from =
         cluster.mrc.exists(file.inode())
@@ -385,7 +390,11 @@ final class SnapshotSim {
             : drawn;
     cluster.mrc.askFile(
         file,
-        new FileCommand.Rebalance(from, Optional.empty(), 1L << 20, SimActorRefs.to(_ -> {})));
+        new FileCommand.Rebalance(
+            from,
+            Optional.empty(),
+            1L << 20,
+            SimActorRefs.to(started -> startedSplits += started instanceof Result.Ok<?> ? 1 : 0)));
   }
 
   // ---- checks
