@@ -72,15 +72,15 @@ final class Lab {
   }
 
   private final BenchCluster cluster;
-  private final Path root;
+
   private final LabRun run;
   private final List<Node> nodes = new CopyOnWriteArrayList<>();
   private int machinesAdded;
   private int nodesAdded;
 
-  Lab(BenchCluster cluster, Path root, LabRun run) {
+  Lab(BenchCluster cluster, LabRun run) {
     this.cluster = cluster;
-    this.root = root;
+
     this.run = run;
   }
 
@@ -102,7 +102,7 @@ final class Lab {
     for (BenchNodeProcess process : cluster.defineNodes(plans)) {
       addDisks(process, diskMebibytes.get(nodes.size()));
     }
-    powerOn(nodes);
+    cluster.startFirstNodes(nodes.stream().map(Node::process).toList());
     cluster.run("mkvol", VOLUME, "--replicas", "3");
   }
 
@@ -127,10 +127,8 @@ final class Lab {
   }
 
   private BenchCluster.NodePlan plan(VirtualNetwork.Host host, boolean isDirMember) {
-    List<String> settings = new ArrayList<>(NODE_SETTINGS);
-    settings.add("-Dtroupe.tls.local-nodes=" + root.resolve("local-nodes"));
     return new BenchCluster.NodePlan(
-        "node" + ++nodesAdded, host, isDirMember ? "dir,mrc,osd" : "osd", settings);
+        "node" + ++nodesAdded, host, isDirMember ? "dir,mrc,osd" : "osd", NODE_SETTINGS);
   }
 
   private Node addDisks(BenchNodeProcess process, int mebibytes) throws IOException {

@@ -140,13 +140,13 @@ final class LabRun {
 
   private Optional<Throwable> supervise(Path root, Scenario scenario) throws InterruptedException {
     try (BenchCluster cluster =
-        BenchCluster.withoutNodes(BenchCluster.Layout.FOR_FAULTS, false, root)) {
+        BenchCluster.withoutNodes(BenchCluster.Layout.FOR_FAULTS, true, root)) {
       note("logs: " + root);
       cluster.usePrivateSharedMemory();
       var unused =
           fork(
               () -> {
-                scenario.run(new Lab(cluster, root, this));
+                scenario.run(new Lab(cluster, this));
                 return outcome.complete(true);
               });
       while (!outcome.isDone()) {

@@ -187,9 +187,17 @@ public final class BenchCluster implements AutoCloseable {
    * that have the role DIR.
    */
   public void addNodes(List<NodePlan> plans) throws IOException, InterruptedException {
-    boolean bootstraps = isSecured && seeds.isEmpty();
-    List<BenchNodeProcess> nodes = defineNodes(plans);
-    if (bootstraps) {
+    if (seeds.isEmpty()) {
+      startFirstNodes(defineNodes(plans));
+    } else {
+      start(defineNodes(plans));
+    }
+  }
+
+  /** Founds the cluster with the first result of {@link #defineNodes}. */
+  public void startFirstNodes(List<BenchNodeProcess> nodes)
+      throws IOException, InterruptedException {
+    if (isSecured) {
       bootstrapAuthority(nodes.getFirst());
       start(nodes.subList(1, nodes.size()));
       nodes.getFirst().awaitRunning();
