@@ -1,5 +1,6 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ReplicaScrubResult;
@@ -64,8 +65,7 @@ public final class CodedDisk implements SegmentDisk {
    */
   public static long maxSegmentBytes(long capacityBytes) {
     long kept =
-        OsdDiskReserveGuard.Purpose.RECOVERY.keptBytes(
-            OsdDiskReserveGuard.recoveryReserveBytes(capacityBytes));
+        OsdDiskReserveGuard.Purpose.RECOVERY.keptBytes(RecoveryReserve.bytes(capacityBytes));
     return Math.clamp(kept / Stripe.ROW * Stripe.ROW, Stripe.ROW, MAX_SEGMENT_BYTES);
   }
 

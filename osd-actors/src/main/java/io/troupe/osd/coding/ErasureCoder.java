@@ -1,5 +1,6 @@
 package io.troupe.osd.coding;
 
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.actors.fs.ErasureCode;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.CodingStatus;
@@ -7,7 +8,6 @@ import io.troupe.actors.replica.StripeHealth;
 import io.troupe.osd.coding.JobFailures.Task;
 import io.troupe.osd.store.BlockAllocationTracker;
 import io.troupe.osd.store.ObjectIndexRecordStore;
-import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.osd.store.ReferencedBlockIndex;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,11 +38,11 @@ public final class ErasureCoder {
   private static final Logger LOG = LoggerFactory.getLogger(ErasureCoder.class);
   private static final Duration IDLE = Duration.ofMillis(250);
 
-  /**
-   * A search for work visits every stripe, so an idle coder waits a millisecond for this many of
-   * them before the next.
-   */
-  private static final int STRIPES_PER_REST_MILLI = 10;
+  /** A search for work visits every stripe, and an OSD runs the coders of dozens of sets. */
+  private static final Duration REST_PER_STRIPE = Duration.ofMillis(5);
+
+  /** Writers may be waiting for the next search. */
+  private static final Duration URGENT_REST_PER_STRIPE = Duration.ofNanos(100_000);
 
   private static final long MAX_REST_MILLIS = Duration.ofSeconds(10).toMillis();
 
@@ -232,7 +232,8 @@ public final class ErasureCoder {
     if (catalog.auditNext(hosts, now) || scrubber.takeShare(now)) {
       return Step.CONTINUE;
     }
-    if (isResting(catalog.all().size() / STRIPES_PER_REST_MILLI)) {
+    Duration restPerStripe = isShortOfSpace ? URGENT_REST_PER_STRIPE : REST_PER_STRIPE;
+    if (isResting(restPerStripe.multipliedBy(catalog.all().size()).toMillis())) {
       return rest();
     }
     int requestedBelow = schedule.requestedBelow();
@@ -275,9 +276,7 @@ public final class ErasureCoder {
 
   private boolean measureShortage() throws IOException {
     return allocations.freeBytes()
-        < SHORT_SPACE_FACTOR
-            * (backlog.waitingBytes()
-                + OsdDiskReserveGuard.recoveryReserveBytes(disk.totalBytes()));
+        < SHORT_SPACE_FACTOR * (backlog.waitingBytes() + RecoveryReserve.bytes(disk.totalBytes()));
   }
 
   /** Whether a search has found no work within this time, and no coding was requested since. */

@@ -3,6 +3,7 @@ package io.troupe.osd.replicaset;
 import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.SiteTopology;
@@ -23,7 +24,6 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectTarget;
 import io.troupe.actors.stream.ReadRedirectRequestFields;
 import io.troupe.lsm.StoreException;
-import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.group.ReplicationGroupHandle;
@@ -160,7 +160,7 @@ final class StreamPeerSegmentClient implements PeerSegmentClient {
   static long offeredBytes(int protocol, long freeBytes, long capacityBytes) {
     return ClusterFeature.SHARD_REPORTS.isEnabled(protocol)
         ? freeBytes
-        : freeBytes - OsdDiskReserveGuard.recoveryReserveBytes(capacityBytes) / 2;
+        : freeBytes - RecoveryReserve.bytes(capacityBytes) / 2;
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.troupe.actors.directory.ClusterPolicies;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.DiskBalance;
 import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.directory.Role;
@@ -22,7 +23,6 @@ import io.troupe.osd.coding.ShardClient;
 import io.troupe.osd.coding.ShardHost;
 import io.troupe.osd.coding.SlowOsdTracker;
 import io.troupe.osd.coding.Stripe;
-import io.troupe.osd.store.OsdDiskReserveGuard;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.PlacementEvaluator;
@@ -87,7 +87,7 @@ record StreamShardClient(
   private ShardHost host(
       RegisteredNode status, PlacementWeights weights, SiteList sites, String siteName) {
     NodeRegistration osd = status.record();
-    long reserve = OsdDiskReserveGuard.recoveryReserveBytes(osd.capacityBytes());
+    long reserve = RecoveryReserve.bytes(osd.capacityBytes());
     // An OSD of release 0.3 has no such reserve, so shards must leave it some of its reported
     // space.
     boolean hasReserve = ClusterFeature.SHARD_REPORTS.isEnabled(dirViewCache.view());

@@ -78,11 +78,6 @@ public final class OsdDiskReserveGuard {
     this.maxLentBytes = recovery / 4;
   }
 
-  /** Returns the size of the recovery reserve of a disk. */
-  public static long recoveryReserveBytes(long capacityBytes) {
-    return RecoveryReserve.bytes(capacityBytes);
-  }
-
   /**
    * Claims space for data that is about to be written.
    *

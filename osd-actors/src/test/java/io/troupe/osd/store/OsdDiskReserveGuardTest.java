@@ -3,6 +3,7 @@ package io.troupe.osd.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.directory.RecoveryReserve;
 import io.troupe.osd.store.OsdDiskReserveGuard.Purpose;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,7 @@ final class OsdDiskReserveGuardTest {
   @Test
   void refusesClientsFirstAndReplacementsLast() throws Exception {
     SimSegmentDisk disk = new SimSegmentDisk(1);
-    disk.setFreeBytes(MIB + OsdDiskReserveGuard.recoveryReserveBytes(disk.totalBytes()));
+    disk.setFreeBytes(MIB + RecoveryReserve.bytes(disk.totalBytes()));
 
     List<Long> freeMib = new ArrayList<>();
     for (Purpose purpose : Purpose.values()) {
