@@ -60,16 +60,12 @@ public sealed interface FileCommand {
    * @param writtenBytes the end of the client's completed and in-flight writes
    * @param wantedBytes the offset that the layout should reach
    * @param releases whether to place the objects beyond all clients' data again
-   * @param repeatsWrite whether the client is about to repeat a failed write that covers all
-   *     objects beyond {@code writtenBytes}, up to {@code wantedBytes}. Data in that range need not
-   *     be kept
    */
   record Grow(
       int layoutVersion,
       long writtenBytes,
       long wantedBytes,
       boolean releases,
-      boolean repeatsWrite,
       ActorRef<Result<ReplicaLocationList>> replyTo)
       implements Asked {}
 

@@ -299,11 +299,8 @@ public sealed interface ReplicaCommand {
   /**
    * Durably sets a fence, but not before the end of the replica's data, synced or not. The reply is
    * the first fenced object. It works on a full disk. Since protocol 22.
-   *
-   * @param ignoredEnd data that ends at or before this packed position does not count
    */
-  record Fence(LayoutFence fence, long ignoredEnd, ActorRef<Result<Long>> replyTo)
-      implements ReplicaCommand {}
+  record Fence(LayoutFence fence, ActorRef<Result<Long>> replyTo) implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

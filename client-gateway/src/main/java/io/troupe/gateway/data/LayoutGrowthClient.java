@@ -64,10 +64,10 @@ public record LayoutGrowthClient(
     // The view may lack this file's latest writes, so its size is the margin.
     if (!space.hasFreeSpace(osd, 2 * end)
         && !space.hasFreeSpace(osd, layout.bytesOn(osd, offset, placed))) {
-      var unused = request(open, end, true, false);
+      var unused = request(open, end, true);
     } else if (placed - end < Math.min(state.leadBytes, placed / 4)
         && placed < Attributes.MAX_SIZE_BYTES) {
-      var unused = request(open, placed + 1, false, false);
+      var unused = request(open, placed + 1, false);
     }
     // A reply that came at once has outdated the caller's layout.
     return space.isPlaced(open, end) && file.target().xlocs().version() == layout.version();
@@ -87,7 +87,7 @@ public record LayoutGrowthClient(
     return space.isPlaced(open, end)
         ? done()
         : then(
-            open.growth().inFlight.orElseGet(() -> request(open, end, false, false)),
+            open.growth().inFlight.orElseGet(() -> request(open, end, false)),
             _ -> extend(open, end));
   }
 
@@ -117,25 +117,19 @@ public record LayoutGrowthClient(
                 free < bytes
                     ? full
                     : then(
-                        leaveFullOsd(open, Long.MAX_VALUE, end),
+                        leaveFullOsd(open, end),
                         _ -> space.hasFreeSpace(open, bytes) ? done() : full));
   }
 
-  /**
-   * Asks to end the layout after the last written object, and to continue on other OSDs.
-   *
-   * @param repeatedFrom the offset of a failed write that the caller will repeat at the same
-   *     offset, or {@link Long#MAX_VALUE}
-   */
-  CompletionStage<Result<Done>> leaveFullOsd(OpenInode open, long repeatedFrom, long end) {
+  /** Asks to end the layout after the last written object, and to continue on other OSDs. */
+  CompletionStage<Result<Done>> leaveFullOsd(OpenInode open, long end) {
     return open.growth()
         .inFlight
-        .map(other -> other.thenCompose(_ -> leaveFullOsd(open, repeatedFrom, end)))
-        .orElseGet(() -> request(open, end, true, repeatedFrom <= open.content().writtenBytes()));
+        .map(other -> other.thenCompose(_ -> leaveFullOsd(open, end)))
+        .orElseGet(() -> request(open, end, true));
   }
 
-  private CompletionStage<Result<Done>> request(
-      OpenInode open, long wanted, boolean releases, boolean repeatsWrite) {
+  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, boolean releases) {
     FileWriteState file = open.content();
     State state = open.growth();
     int version = file.target().xlocs().version();
@@ -150,9 +144,7 @@ public record LayoutGrowthClient(
         () ->
             space
                 .mrc()
-                .ask(
-                    open.file(),
-                    r -> new FileCommand.Grow(version, written, wanted, releases, repeatsWrite, r)),
+                .ask(open.file(), r -> new FileCommand.Grow(version, written, wanted, releases, r)),
         reply -> {
           Result<Done> result = reply.map(_ -> Done.DONE);
           if (reply instanceof Result.Ok<ReplicaLocationList>(ReplicaLocationList layout)) {

@@ -640,10 +640,7 @@ public record OpenFileIo(
     Collection<OsdId> tried = osdsOf(t.xlocs(), offset, w.length());
     var unused =
         growth
-            .leaveFullOsd(
-                w.open(),
-                w.position() instanceof FixedPosition ? offset : Long.MAX_VALUE,
-                offset + w.length())
+            .leaveFullOsd(w.open(), offset + w.length())
             .thenRun(
                 () -> {
                   if (osdsOf(w.open().content().target().xlocs(), offset, w.length())

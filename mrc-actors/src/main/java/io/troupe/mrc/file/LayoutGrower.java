@@ -18,7 +18,6 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.volume.LayoutGrowthLimits;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.placement.PartNumbers;
@@ -56,8 +55,7 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
         || Math.max(c.writtenBytes(), c.wantedBytes()) > Attributes.MAX_SIZE_BYTES) {
       return failed(Errno.EFBIG);
     }
-    Request request =
-        new Request(c.writtenBytes(), c.wantedBytes(), c.releases(), c.repeatsWrite(), redundancy);
+    Request request = new Request(c.writtenBytes(), c.wantedBytes(), c.releases(), redundancy);
     return growIf(request, limits -> layoutOf(limits).version() == c.layoutVersion());
   }
 
@@ -77,16 +75,12 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
             || c.sizeBytes() > Attributes.MAX_SIZE_BYTES
         ? done()
         : growIf(
-            new Request(written, c.sizeBytes(), false, false, state.migration()),
+            new Request(written, c.sizeBytes(), false, state.migration()),
             limits -> limits.maySpread() && limits.fixedBytes() < c.sizeBytes());
   }
 
   private record Request(
-      long writtenBytes,
-      long wantedBytes,
-      boolean releases,
-      boolean repeatsWrite,
-      OptionalInt redundancy) {}
+      long writtenBytes, long wantedBytes, boolean releases, OptionalInt redundancy) {}
 
   private static ReplicaLocationList layoutOf(LayoutGrowthLimits limits) {
     return limits.file().xlocs().orElseThrow();
@@ -170,7 +164,7 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
     if (!after.isSpread() || (!mayBeOverrun && fixed >= before.placedBytes())) {
       return completedFuture(after);
     }
-    return fence(before, fixed, request.repeatsWrite() ? wanted : 0)
+    return fence(before, fixed)
         .handle(
             (fenced, failure) ->
                 failure == null
@@ -196,20 +190,15 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
    * Returns an offset beyond which no part has data or accepts writes with this layout. Completes
    * exceptionally unless all parts confirm that.
    */
-  private CompletionStage<Long> fence(
-      ReplicaLocationList layout, long fromBytes, long ignoredBytes) {
+  private CompletionStage<Long> fence(ReplicaLocationList layout, long fromBytes) {
     int objectBytes = layout.striping().objectSizeBytes();
     LayoutFence fence = new LayoutFence(layout.version() + 1, Math.ceilDiv(fromBytes, objectBytes));
-    long ignoredEnd = PackedFileOffsetCodec.ofOffset(ignoredBytes, objectBytes);
     CompletionStage<Long> first = completedFuture(fence.fromObject());
     for (OsdId part : layout.osdsFrom(fence.fromObject())) {
       CompletionStage<Result<Long>> reply =
           file.peers()
               .askReplica(
-                  part,
-                  file.file(),
-                  r -> new ReplicaCommand.Fence(fence, ignoredEnd, r),
-                  file.timeout());
+                  part, file.file(), r -> new ReplicaCommand.Fence(fence, r), file.timeout());
       first = first.thenCombine(reply.thenApply(Result::orThrow), Math::max);
     }
     return first.thenApply(object -> Math.multiplyExact(object, objectBytes));

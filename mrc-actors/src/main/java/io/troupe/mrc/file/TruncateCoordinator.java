@@ -1,7 +1,5 @@
 package io.troupe.mrc.file;
 
-import static io.troupe.actors.ask.AsyncResultCombinators.then;
-
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -21,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -30,7 +29,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * and size with a pending marker; the OSDs truncate; the File persists its removal. While an OSD is
  * unreachable, busy or changing master, waiting clients get EAGAIN and retry.
  */
-record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
+final class TruncateCoordinator {
   /** No replica has an older epoch, so a truncate with this one is a no-op. */
   private static final int NO_EPOCH = 0;
 
@@ -39,6 +38,31 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
 
   /** Continues a truncate once all writers know of it. */
   record NoticeEnded(Runnable resume) implements FileCommand.Local {}
+
+  private final FileId file;
+  private final FileServices peers;
+  private final Duration timeout;
+
+  /** Truncates up to this epoch need no {@link #awaitNotice}. */
+  private final AtomicInteger noticedEpoch = new AtomicInteger();
+
+  TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
+    this.file = file;
+    this.peers = peers;
+    this.timeout = timeout;
+  }
+
+  FileId file() {
+    return file;
+  }
+
+  FileServices peers() {
+    return peers;
+  }
+
+  Duration timeout() {
+    return timeout;
+  }
 
   /**
    * Runs a truncate, or resumes one that an earlier attempt has committed. The truncate stays
@@ -55,7 +79,7 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
         .thenCompose(
             found ->
                 found instanceof Result.Ok<AttributesAndLayout>(var d)
-                    ? probeAndCommit(t, d)
+                    ? awaitNotice(d).thenCompose(_ -> probeAndCommit(t, d))
                     : unlessCommitted(t, found))
         .thenCompose(this::tryFinish);
   }
@@ -107,21 +131,28 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
       return completePending(d, d.pendingCut().get())
           .thenCompose(
               failure ->
-                  failure.isEmpty()
-                      ? commitTruncate(t, false, 0)
-                      : unlessCommitted(t, failure.get().as()));
+                  failure.isEmpty() ? commitWithAll(t, d) : unlessCommitted(t, failure.get().as()));
     }
     return probe(d)
         .thenCompose(
-            failures ->
-                failures.isEmpty() ? commitTruncate(t, false, 0) : commitWithout(t, d, failures));
+            failures -> failures.isEmpty() ? commitWithAll(t, d) : commitWithout(t, d, failures));
   }
 
-  /**
-   * Drops unreachable parts from the layout, if they lie beyond the old and the new size. They
-   * would still accept writes with the old epoch, so the truncate ends only when all writers know
-   * of it.
-   */
+  private CompletionStage<Result<AttributesAndLayout>> commitWithAll(
+      FileCommand.Truncate t, AttributesAndLayout before) {
+    return commitTruncate(t, false, 0)
+        .thenApply(
+            committed -> {
+              // An earlier attempt may have overtaken this one, and dropped parts.
+              if (committed instanceof Result.Ok<AttributesAndLayout>(var d)
+                  && d.xlocs().equals(before.xlocs())) {
+                markNoticed(d);
+              }
+              return committed;
+            });
+  }
+
+  /** Drops unreachable parts from the layout, if they lie beyond the old and the new size. */
   private CompletionStage<Result<AttributesAndLayout>> commitWithout(
       FileCommand.Truncate t, AttributesAndLayout d, Map<OsdId, Result.Failed<Done>> failures) {
     ReplicaLocationList layout = d.xlocs().orElseThrow();
@@ -141,15 +172,28 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
             .mapToLong(part -> layout.nextObject(layout.osds().indexOf(part), 0))
             .min()
             .orElseThrow();
-    return then(
-        commitTruncate(t, false, from),
-        committed -> {
-          CompletableFuture<Result<AttributesAndLayout>> known = new CompletableFuture<>();
-          peers.tellSelf(
-              FileCommand.TRUNCATE_NOTICE,
-              new NoticeEnded(() -> known.complete(Result.ok(committed))));
-          return known;
-        });
+    return commitTruncate(t, false, from);
+  }
+
+  /**
+   * Waits until all writers know of a pending truncate that may have dropped parts, because those
+   * still accept writes with the old epoch. The pending marker outlasts the wait, so a new entity
+   * repeats it.
+   */
+  private CompletionStage<Void> awaitNotice(AttributesAndLayout d) {
+    CompletableFuture<Done> known = new CompletableFuture<>();
+    if (d.pendingCut().isPresent()
+        && d.attributes().truncateEpoch() > noticedEpoch.get()
+        && d.xlocs().filter(l -> l.osdsInUse().size() < l.osds().size()).isPresent()) {
+      peers.tellSelf(FileCommand.TRUNCATE_NOTICE, new NoticeEnded(() -> known.complete(Done.DONE)));
+    } else {
+      known.complete(Done.DONE);
+    }
+    return known.thenRun(() -> markNoticed(d));
+  }
+
+  private void markNoticed(AttributesAndLayout d) {
+    noticedEpoch.accumulateAndGet(d.attributes().truncateEpoch(), Math::max);
   }
 
   private CompletionStage<Map<OsdId, Result.Failed<Done>>> probe(AttributesAndLayout d) {
@@ -238,7 +282,8 @@ record TruncateCoordinator(FileId file, FileServices peers, Duration timeout) {
     if (described instanceof Result.Ok<AttributesAndLayout>(AttributesAndLayout d)
         && d.pendingCut().isPresent()) {
       PendingTruncate truncation = d.pendingCut().get();
-      return truncateOsds(d, truncation, NO_EPOCH)
+      return awaitNotice(d)
+          .thenCompose(_ -> truncateOsds(d, truncation, NO_EPOCH))
           .thenApply(outcome -> finish(d, truncation, first(outcome)));
     }
     return CompletableFuture.completedFuture(described);

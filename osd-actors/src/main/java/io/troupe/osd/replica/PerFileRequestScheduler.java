@@ -304,6 +304,15 @@ final class PerFileRequestScheduler {
           t.refuse(Errno.EAGAIN, "the data has migrated to another OSD");
       case ReplicaRequest.ObjectIo t when isFencedRead(t.task()) ->
           t.refuse(Errno.EAGAIN, LayoutFence.UPGRADE_NEEDED);
+      // A forwarded read would pass the target's fences. The client retries after EBUSY, but
+      // after EAGAIN only if the MRC has a newer layout.
+      case ReplicaRequest.ObjectIo t
+          when objects.migrationState() instanceof MigrationState.Migrated m
+              && !t.task().responder().knowsSpans()
+              && t.task().request().target() instanceof ObjectTarget.File ->
+          t.refuse(
+              m.isKnownToMrc() ? Errno.EAGAIN : Errno.EBUSY,
+              "the data has migrated to another OSD");
       case ReplicaRequest.ObjectIo t when isMigrated() -> forwardIfTargetServes(t);
       case ReplicaRequest.ObjectIo t when isCacheRequest(t.task()) ->
           objectVersionHandler.handle(t.task()).ifPresent(range -> startRead(range, t.task()));
@@ -404,7 +413,7 @@ final class PerFileRequestScheduler {
       return;
     }
     try {
-      long from = objects.content().unusedFrom(request.fence().fromObject(), request.ignoredEnd());
+      long from = objects.content().unusedFrom(request.fence().fromObject());
       replicaCommitScheduler.beginExclusive(
           new ReplicaRequest.CommitFence(request, from),
           () -> objects.commitFence(new LayoutFence(request.fence().layoutVersion(), from)));

@@ -177,6 +177,9 @@ final class ReplicaCommandHandler {
       // The client would take the objects of other spans for holes.
       case ReplicaCommand.FindExtents f when !f.knowsSpans() && !objects.fences().isEmpty() ->
           refuse(f, Errno.EAGAIN, LayoutFence.UPGRADE_NEEDED);
+      case ReplicaCommand.FindExtents f
+          when !f.knowsSpans() && objects.migrationState() instanceof MigrationState.Migrated ->
+          refuse(f, Errno.EAGAIN, "the data has migrated to another OSD");
       case ReplicaCommand.FindExtents f ->
           core.submit(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
       case ReplicaCommand.CopyRange c ->

@@ -149,10 +149,9 @@ sealed interface ReplicaRequest {
       implements WithResult<ReplicaExtents> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Fence}. */
-  record Fence(LayoutFence fence, long ignoredEnd, Consumer<Result<Long>> answer)
-      implements WithResult<Long> {
+  record Fence(LayoutFence fence, Consumer<Result<Long>> answer) implements WithResult<Long> {
     static Fence of(ReplicaCommand.Fence c) {
-      return new Fence(c.fence(), c.ignoredEnd(), c.replyTo()::tell);
+      return new Fence(c.fence(), c.replyTo()::tell);
     }
   }
 

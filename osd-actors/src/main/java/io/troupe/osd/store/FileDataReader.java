@@ -3,7 +3,6 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.stream.PackedFileOffsetCodec;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -148,22 +147,14 @@ public final class FileDataReader {
     return maps.uncommitted(0, Long.MAX_VALUE).keySet().stream().reduce(last, Math::max) + 1;
   }
 
-  /**
-   * Returns an object, not below the given one, from which on the file has no data.
-   *
-   * @param ignoredEnd data that ends at or before this {@link PackedFileOffsetCodec} does not count
-   */
-  public long unusedFrom(long first, long ignoredEnd) throws ObjectStoreException {
+  /** Returns an object, not below the given one, from which on the file has no data. */
+  public long unusedFrom(long first) throws ObjectStoreException {
     BlockMapPage page = objectsFrom(first);
     boolean isComplete = page.next() == Long.MAX_VALUE;
     if (isComplete && page.objects().isEmpty()) {
       return first;
     }
-    long last = isComplete ? page.objects().lastKey() : objectLimit() - 1;
-    boolean isIgnored =
-        PackedFileOffsetCodec.of(last, 0) < ignoredEnd
-            && PackedFileOffsetCodec.of(last, endOf(last, 0)) <= ignoredEnd;
-    return isIgnored ? first : last + 1;
+    return isComplete ? page.objects().lastKey() + 1 : objectLimit();
   }
 
   /** Selects these blocks of an object for another OSD, or else all its allocated blocks. */

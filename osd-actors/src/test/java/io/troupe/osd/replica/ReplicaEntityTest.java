@@ -854,7 +854,7 @@ final class ReplicaEntityTest {
   void anOlderClientGetsNoZerosOrHolesBeyondAFence() throws Exception {
     write(0, 0, 0, 7).ok();
     TestProbe<Result<Long>> fenced = kit.createTestProbe();
-    replica.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), 0, fenced.ref()));
+    replica.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), fenced.ref()));
     assertOk(fenced);
 
     assertThat(askAsOlderClient(ObjectRequest.Kind.READ, 0, 1).ok()).containsExactly(7);

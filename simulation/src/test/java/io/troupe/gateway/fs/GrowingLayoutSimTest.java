@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
@@ -106,7 +107,8 @@ final class GrowingLayoutSimTest {
     run.truncate(10L * OBJECT);
     run.fillOsdOf(10);
 
-    run.write(run.file, 10, 10, 2).orThrow();
+    run.write(run.file, 10, 1, 2).orThrow();
+    run.write(run.file, 11, 9, 2).orThrow();
 
     assertThat(run.read(run.file, 0, 10)).containsOnly(1);
     assertThat(run.read(run.file, 10, 10)).containsOnly(2);
@@ -125,7 +127,8 @@ final class GrowingLayoutSimTest {
     run.sim.pass(1);
     run.write(run.file, 0, 10, 1).orThrow();
     run.fillOsdOf(10);
-    run.write(run.file, 10, 10, 2).orThrow();
+    run.write(run.file, 10, 1, 2).orThrow();
+    run.write(run.file, 11, 9, 2).orThrow();
     assertThat(opening).isNotDone();
 
     run.sim.cluster.mrc.rewriteRequests(c -> c);
@@ -141,7 +144,8 @@ final class GrowingLayoutSimTest {
     ScriptedClusterSim.File reader = run.sim.open(run.sim.second);
     run.fillOsdOf(10);
 
-    run.write(run.file, 10, 10, 2).orThrow();
+    run.write(run.file, 10, 1, 2).orThrow();
+    run.write(run.file, 11, 9, 2).orThrow();
     run.sim.call(reader.mount, fs -> fs.getAttributes(run.sim.inode)).orThrow();
 
     assertThat(run.read(reader, 10, 10)).containsOnly(2);
@@ -273,7 +277,7 @@ final class GrowingLayoutSimTest {
           .tell(
               run.id().inPart(part.part()),
               new ReplicaCommand.Fence(
-                  new LayoutFence(version + 1, 10), 0, SimActorRefs.to(Result::orThrow)));
+                  new LayoutFence(version + 1, 10), SimActorRefs.to(Result::orThrow)));
     }
     run.sim.pass(1);
     ScriptedClusterSim.File writer = run.sim.open(buffers ? run.sim.first : run.file.mount);
@@ -299,32 +303,90 @@ final class GrowingLayoutSimTest {
     run.osd(target).losePower();
     run.sim.pass(30);
 
-    CompletableFuture<String> reply = new CompletableFuture<>();
-    run.osd(target)
-        .transfer(
-            new ObjectRequest.Write(
-                ObjectTarget.live(run.id().inPart(target.part()), 0, endless.version()),
-                new ObjectExtent(1_000, 0, 1)),
-            MemorySegment.ofArray(new byte[1]),
-            new ObjectResponder() {
-              @Override
-              public boolean begin() {
-                return true;
-              }
-
-              @Override
-              public void ok(MemorySegment data, long incarnation) {
-                reply.complete("written");
-              }
-
-              @Override
-              public void failed(Errno errno, String detail) {
-                reply.complete(detail);
-              }
-            });
+    var write =
+        new ObjectRequest.Write(
+            ObjectTarget.live(run.id().inPart(target.part()), 0, endless.version()),
+            new ObjectExtent(1_000, 0, 1));
 
     assertThat(target).isNotEqualTo(source);
-    assertThat(run.sim.await(reply)).isEqualTo(LayoutFence.REJECTION);
+    assertThat(run.sendAsOlderClient(target, write))
+        .isEqualTo(Result.failed(Errno.EAGAIN, LayoutFence.REJECTION));
+  }
+
+  @Test
+  void anOlderClientReadsNoZerosFromAFileThatMigratedAndThenGrew() throws IOException {
+    Run run = new Run();
+    run.write(run.file, 0, 1, 1).orThrow();
+    ReplicaLocationList endless = run.layout();
+    OsdId source = endless.osdOf(19);
+    run.sim.cluster.mrc.askFile(
+        run.id(), new FileCommand.MoveFrom(source, SimActorRefs.to(Result::orThrow)));
+    run.sim.pass(30);
+    run.write(run.file, 0, 20, 1).orThrow();
+
+    var read =
+        ObjectRequest.of(
+            ObjectRequest.Kind.READ,
+            ObjectTarget.live(run.id(), 0, endless.version()),
+            new ObjectExtent(19, 0, 1));
+
+    assertThat(run.sendAsOlderClient(source, read))
+        .isEqualTo(Result.failed(Errno.EAGAIN, "the data has migrated to another OSD"));
+  }
+
+  @Test
+  void aFailedWriteDoesNotMoveTheUnreportedDataOfAnotherClient() throws IOException {
+    Run run = withUnwrittenSpans();
+    ScriptedClusterSim.File other = run.sim.open(run.sim.second);
+    run.drop(c -> c instanceof VolumeCommand.Once(_, VolumeCommand.ReportSize _));
+    MemorySegment data = MemorySegment.ofArray(new byte[OBJECT]).fill((byte) 2);
+    run.sim.call(other.mount, fs -> fs.write(other.handle, 10L * OBJECT, data, false)).orThrow();
+    OsdId part = run.layout().osdOf(10);
+    run.osd(part).fill();
+
+    var failed =
+        run.sim.call(run.file.mount, fs -> fs.write(run.file.handle, 10L * OBJECT, data, false));
+    run.osd(part).heal();
+    run.drop(_ -> false);
+    run.sim.await(other.close()).orThrow();
+
+    assertThat(run.layout().osdOf(10)).isEqualTo(part);
+    assertThat(failed.toString()).contains("ENOSPC");
+    assertThat(run.read(run.sim.open(run.sim.first), 10, 1)).containsOnly(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTruncateThatDropsAPartWaitsForWritersAfterAnMrcRestart(boolean isRetried)
+      throws IOException {
+    Run run = withUnwrittenSpans();
+    run.truncate(OBJECT);
+    run.sim.await(run.file.close()).orThrow();
+    run.sim.pass(60);
+    run.osd(run.partOnAFurtherOsd()).dropCommands(_ -> true);
+    SimMrc mrc = run.sim.cluster.mrc;
+    mrc.askFile(run.id(), truncateToZero(false, _ -> {}));
+    run.sim.pass(3);
+    assertThat(mrc.describeDurable(run.sim.inode).truncatePending()).isTrue();
+
+    run.sim.restartMrc();
+    long noticeEnd = run.sim.in(FileCommand.TRUNCATE_NOTICE.toSeconds());
+    CompletableFuture<Result<AttributesAndLayout>> reply = new CompletableFuture<>();
+    mrc.askFile(
+        run.id(),
+        isRetried
+            ? truncateToZero(true, reply::complete)
+            : new FileCommand.FinishCut(SimActorRefs.to(reply::complete)));
+
+    assertThat(run.sim.await(reply).orThrow().truncatePending()).isFalse();
+    assertThat(run.sim.in(0)).isBetween(noticeEnd, noticeEnd + Duration.ofSeconds(2).toNanos());
+  }
+
+  private static FileCommand truncateToZero(
+      boolean again, Consumer<Result<AttributesAndLayout>> reply) {
+    var attempt = VolumeCommandFixtures.attempt(new OperationId(new UUID(9, 9), 0, 1), again);
+    return new FileCommand.Truncate(
+        attempt, 0, Optional.empty(), 0, SimActorRefs.to(reply), Optional.empty(), 0, true);
   }
 
   @Test
@@ -488,8 +550,7 @@ final class GrowingLayoutSimTest {
       CompletableFuture<Result<ReplicaLocationList>> reply = new CompletableFuture<>();
       sim.cluster.mrc.askFile(
           new FileId(SimMrc.PARTITION.volume(), sim.inode),
-          new FileCommand.Grow(
-              layout().version(), 0, 0, true, false, SimActorRefs.to(reply::complete)));
+          new FileCommand.Grow(layout().version(), 0, 0, true, SimActorRefs.to(reply::complete)));
       return sim.await(reply).orThrow();
     }
 
@@ -500,6 +561,36 @@ final class GrowingLayoutSimTest {
       assertThat(write(file, 10, 30, 2).toString()).contains("ENOSPC");
 
       assertThat(layout().endingAt(40)).isEqualTo(before.endingAt(40));
+    }
+
+    Result<Long> sendAsOlderClient(OsdId part, ObjectRequest request) {
+      CompletableFuture<Result<Long>> reply = new CompletableFuture<>();
+      osd(part)
+          .transfer(
+              request,
+              MemorySegment.ofArray(new byte[1]),
+              new ObjectResponder() {
+                @Override
+                public boolean knowsSpans() {
+                  return false;
+                }
+
+                @Override
+                public boolean begin() {
+                  return true;
+                }
+
+                @Override
+                public void ok(MemorySegment data, long incarnation) {
+                  reply.complete(Result.ok(incarnation));
+                }
+
+                @Override
+                public void failed(Errno errno, String detail) {
+                  reply.complete(Result.failed(errno, detail));
+                }
+              });
+      return sim.await(reply);
     }
 
     Result<AttributesAndLayout> openAsOlderClient(ActorRef<SessionEvent> session) {
