@@ -299,8 +299,12 @@ public sealed interface ReplicaCommand {
   /**
    * Durably sets a fence, but not before the end of the replica's data, synced or not. The reply is
    * the first fenced object. It works on a full disk. Since protocol 22.
+   *
+   * @param mayBeShared another client may have unreported writes. The fence then fails with EBUSY
+   *     while clients may still replay writes that the OSD has lost
    */
-  record Fence(LayoutFence fence, ActorRef<Result<Long>> replyTo) implements ReplicaCommand {}
+  record Fence(LayoutFence fence, boolean mayBeShared, ActorRef<Result<Long>> replyTo)
+      implements ReplicaCommand {}
 
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}

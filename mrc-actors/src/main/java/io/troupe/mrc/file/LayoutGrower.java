@@ -164,7 +164,7 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
     if (!after.isSpread() || (!mayBeOverrun && fixed >= before.placedBytes())) {
       return completedFuture(after);
     }
-    return fence(before, fixed)
+    return fence(before, fixed, limits.mayBeShared())
         .handle(
             (fenced, failure) ->
                 failure == null
@@ -190,7 +190,8 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
    * Returns an offset beyond which no part has data or accepts writes with this layout. Completes
    * exceptionally unless all parts confirm that.
    */
-  private CompletionStage<Long> fence(ReplicaLocationList layout, long fromBytes) {
+  private CompletionStage<Long> fence(
+      ReplicaLocationList layout, long fromBytes, boolean mayBeShared) {
     int objectBytes = layout.striping().objectSizeBytes();
     LayoutFence fence = new LayoutFence(layout.version() + 1, Math.ceilDiv(fromBytes, objectBytes));
     CompletionStage<Long> first = completedFuture(fence.fromObject());
@@ -198,7 +199,10 @@ record LayoutGrower(TruncateCoordinator file, Stores stores) {
       CompletionStage<Result<Long>> reply =
           file.peers()
               .askReplica(
-                  part, file.file(), r -> new ReplicaCommand.Fence(fence, r), file.timeout());
+                  part,
+                  file.file(),
+                  r -> new ReplicaCommand.Fence(fence, mayBeShared, r),
+                  file.timeout());
       first = first.thenCombine(reply.thenApply(Result::orThrow), Math::max);
     }
     return first.thenApply(object -> Math.multiplyExact(object, objectBytes));

@@ -82,7 +82,8 @@ final class LayoutGrowthGuard {
         new LayoutGrowthLimits(
             file,
             Math.max(used, isReleased ? layout.permanentBytes() : layout.placedBytes()),
-            maySpread));
+            maySpread,
+            opens.mayBeShared(inode)));
   }
 
   /** Synced, because data in a span that the MRC has forgotten would be lost. */

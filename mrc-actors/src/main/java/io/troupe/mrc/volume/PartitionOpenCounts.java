@@ -73,6 +73,10 @@ final class PartitionOpenCounts {
     return files.containsKey(inode);
   }
 
+  int openers(long inode) {
+    return opensOf(inode).size();
+  }
+
   /** Whether no session other than the given one has the file open. */
   boolean isOpenOnlyBy(long inode, Optional<ActorRef<SessionEvent>> session) {
     Map<ActorRef<SessionEvent>, Integer> table = opensOf(inode);

@@ -362,6 +362,11 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
         && !openCounts.isHeldByAny(inode, s -> !clientSessionTable.knowsSpans(s));
   }
 
+  /** Whether several sessions have the file open, or the opens are not known yet. */
+  boolean mayBeShared(long inode) {
+    return !grace.isOverFor(inode) || openCounts.openers(inode) > 1;
+  }
+
   /** Makes opens wait for the batch in flight, so that they get the layout that it stores. */
   void holdOpens(long inode) {
     truncating.add(inode);

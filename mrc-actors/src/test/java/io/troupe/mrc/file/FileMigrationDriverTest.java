@@ -308,7 +308,7 @@ final class FileMigrationDriverTest {
     entityProbes
         .expectVolumeCommand(VolumeCommand.GetGrowthLimits.class)
         .replyTo()
-        .tell(Result.ok(new LayoutGrowthLimits(file(layout(1, SOURCE)), SIZE, true)));
+        .tell(Result.ok(new LayoutGrowthLimits(file(layout(1, SOURCE)), SIZE, true, false)));
     nextMove().replyTo().tell(Result.ok(NOTHING));
     nextMove().replyTo().tell(Result.ok(NOTHING));
     VolumeCommand.SetLayout spread =

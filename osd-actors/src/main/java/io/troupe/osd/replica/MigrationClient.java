@@ -367,7 +367,7 @@ public final class MigrationClient {
     };
   }
 
-  private boolean isInReplayGrace(ReplicaEntity.MigrationContext migrationContext) {
+  boolean isInReplayGrace(ReplicaEntity.MigrationContext migrationContext) {
     Transports w = transports;
     long now = System.nanoTime();
     return w == null

@@ -149,6 +149,10 @@ final class ReplicaCommandHandler {
           core.submit(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
       case ReplicaCommand.Truncate t -> core.submit(ReplicaRequest.Truncate.of(t));
       case ReplicaCommand.RuleOutTruncate r -> core.submit(ReplicaRequest.RuleOutTruncate.of(r));
+      case ReplicaCommand.Fence f
+          when f.mayBeShared()
+              && migrationContext.filter(c -> c.migrationClient().isInReplayGrace(c)).isPresent() ->
+          refuse(f, Errno.EBUSY, "clients may still resend writes that the OSD lost");
       case ReplicaCommand.Fence f -> core.submit(ReplicaRequest.Fence.of(f));
       case ReplicaCommand.Snapshots s ->
           disk.execute(() -> objects.versions().ofStore().execute(s.request()));

@@ -854,7 +854,7 @@ final class ReplicaEntityTest {
   void anOlderClientGetsNoZerosOrHolesBeyondAFence() throws Exception {
     write(0, 0, 0, 7).ok();
     TestProbe<Result<Long>> fenced = kit.createTestProbe();
-    replica.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), fenced.ref()));
+    replica.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), false, fenced.ref()));
     assertOk(fenced);
 
     assertThat(askAsOlderClient(ObjectRequest.Kind.READ, 0, 1).ok()).containsExactly(7);
@@ -868,6 +868,28 @@ final class ReplicaEntityTest {
     assertFailed(extents, Errno.EAGAIN);
     replica.tell(new ReplicaCommand.FindExtents(0, extents.ref(), false, true));
     assertOk(extents);
+  }
+
+  @Test
+  void aSharedFileIsNotFencedBeforeLostWritesAreReplayed() {
+    FileId other = new FileId(FILE.volume(), 43);
+    var justStarted =
+        new ReplicaEntity.MigrationContext(
+            SimObjectStore.OSD, other, new MigrationClient(1 << 20), System.nanoTime());
+    ActorRef<ReplicaCommand> restarted =
+        kit.spawn(
+            ReplicaEntity.create(
+                ObjectStoreWithLeadership.sole(store.current(), SETTINGS),
+                other,
+                Runnable::run,
+                _ -> {},
+                Optional.of(justStarted)));
+    TestProbe<Result<Long>> fenced = kit.createTestProbe();
+
+    restarted.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), true, fenced.ref()));
+    assertFailed(fenced, Errno.EBUSY);
+    restarted.tell(new ReplicaCommand.Fence(new LayoutFence(2, 1), false, fenced.ref()));
+    assertOk(fenced);
   }
 
   private RecordingResponder askAsOlderClient(

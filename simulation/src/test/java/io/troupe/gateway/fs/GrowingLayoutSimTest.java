@@ -277,7 +277,7 @@ final class GrowingLayoutSimTest {
           .tell(
               run.id().inPart(part.part()),
               new ReplicaCommand.Fence(
-                  new LayoutFence(version + 1, 10), SimActorRefs.to(Result::orThrow)));
+                  new LayoutFence(version + 1, 10), false, SimActorRefs.to(Result::orThrow)));
     }
     run.sim.pass(1);
     ScriptedClusterSim.File writer = run.sim.open(buffers ? run.sim.first : run.file.mount);
@@ -395,6 +395,20 @@ final class GrowingLayoutSimTest {
     run.osd(run.layout().osdOf(10)).dropCommands(ReplicaCommand.Fence.class::isInstance);
 
     run.assertKeepsPlacesOnAFullOsd();
+  }
+
+  @Test
+  void aPartThatAwaitsReplaysKeepsItsObjectsOnlyWhileTheFileIsShared() throws IOException {
+    Run run = withUnwrittenSpans();
+    ScriptedClusterSim.File other = run.sim.open(run.sim.second);
+    OsdId part = run.layout().osdOf(10);
+    run.osd(part).dropCommands(c -> c instanceof ReplicaCommand.Fence f && f.mayBeShared());
+    run.osd(part).fill();
+
+    assertThat(run.release().osdOf(10)).isEqualTo(part);
+    run.sim.await(other.close()).orThrow();
+    run.sim.pass(60);
+    assertThat(run.release().osdOf(10)).isNotEqualTo(part);
   }
 
   @Test
@@ -558,6 +572,7 @@ final class GrowingLayoutSimTest {
       ReplicaLocationList before = layout();
       fillOsdOf(10);
 
+      assertThat(write(file, 10, 1, 2).toString()).contains("ENOSPC");
       assertThat(write(file, 10, 30, 2).toString()).contains("ENOSPC");
 
       assertThat(layout().endingAt(40)).isEqualTo(before.endingAt(40));
