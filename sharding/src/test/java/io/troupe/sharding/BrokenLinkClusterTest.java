@@ -1,5 +1,7 @@
 package io.troupe.sharding;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
@@ -12,6 +14,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -96,6 +99,44 @@ final class BrokenLinkClusterTest {
             Stream.of(master, cutOff, restarted)
                 .map(n -> n.id)
                 .allMatch(cutOff.refreshed()::isOnline));
+  }
+
+  /** Each join needs the leader to learn indirectly that the cut-off member has seen it. */
+  @Test
+  void nodesJoinWhilePekkosLeaderCannotReachAMember() throws Exception {
+    ClusterNodeFixture first = node(1, Role.DIR, 0);
+    node(2, Role.DIR, 0, first.address());
+    node(3, Role.DIR, 0, first.address());
+    nodes.sort(Comparator.comparingInt(ClusterNodeFixture::port));
+    ClusterNodeFixture leader = nodes.get(0);
+    ClusterNodeFixture cutOff = nodes.get(1);
+    List<String> seeds = List.of(leader.address());
+    leader.breakLinkTo(cutOff);
+
+    for (int number = 4; number < 10; number++) {
+      // Its address is higher, so that the leader stays.
+      ActorSystem<?> joined =
+          ClusterMemberLifecycle.start(
+              new ClusterJoinSettings(
+                  "127.0.0.2",
+                  0,
+                  new NodeId(new UUID(0, number)),
+                  Set.of(Role.OSD),
+                  seeds,
+                  List.of(),
+                  ClusterIdentityStore.NONE,
+                  ClusterNodeFixture.config(number, dir, CONFIG)),
+              TlsContext.NONE,
+              LIMIT,
+              _ -> {});
+      try {
+        assertThat(Cluster.get(joined.classicSystem()).state().getLeader())
+            .isEqualTo(NodeAddresses.address(leader.address()));
+      } finally {
+        joined.terminate();
+        joined.getWhenTerminated().toCompletableFuture().join();
+      }
+    }
   }
 
   /** The survivor can evict the other failed node only with the vote of the one that returns. */

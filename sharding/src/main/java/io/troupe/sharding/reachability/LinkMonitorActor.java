@@ -21,6 +21,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.InternalClusterAction;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 
@@ -81,6 +82,9 @@ public final class LinkMonitorActor {
       case LinkProbe probe -> {
         syncDetectors();
         send(probe.from(), policy.onProbe(probe, System.nanoTime()));
+        if (!probe.suspects().isEmpty()) {
+          pushGossip(probe.from());
+        }
       }
       case LinkProbe.Reply reply -> {
         policy.onReply(reply);
@@ -143,6 +147,24 @@ public final class LinkMonitorActor {
         dirMembers,
         watched,
         isDir && PekkoMemberInspector.dirMemberCount(cluster, recorded) == 1);
+  }
+
+  /**
+   * Tells Pekko's leader, or a helper, which members have seen the current membership. Pekko
+   * gossips only to members whose acknowledgement it lacks, so behind a broken link it would never
+   * ask the others.
+   */
+  private void pushGossip(long process) {
+    Member to = members.get(process);
+    if (to != null
+        && (to.address().equals(cluster.state().getLeader())
+            || PekkoMemberInspector.isDirMember(to, ClusterViewCache.get(system).dirMembers()))) {
+      cluster
+          .clusterCore()
+          .tell(
+              new InternalClusterAction.SendGossipTo(to.address()),
+              org.apache.pekko.actor.ActorRef.noSender());
+    }
   }
 
   private void syncDetectors() {
