@@ -60,6 +60,7 @@ public final class SimIndexRecordStore implements ObjectIndexRecordStore {
 
   private int synced;
   private boolean held;
+  private Thread holder = Thread.currentThread();
   private boolean skipsSyncs;
   private boolean dropsPendingTruncates;
   private boolean dropsSecondCopies;
@@ -90,6 +91,7 @@ public final class SimIndexRecordStore implements ObjectIndexRecordStore {
   /** Whether commits wait for {@link #step}. */
   synchronized void hold(boolean hold) {
     held = hold;
+    holder = Thread.currentThread();
     while (!held && step()) {}
   }
 
@@ -534,7 +536,7 @@ public final class SimIndexRecordStore implements ObjectIndexRecordStore {
     pending.add(new Pending(batch, durability, done));
     if (!held) {
       step();
-    } else {
+    } else if (Thread.currentThread().equals(holder)) {
       // The store waits for a reservation of segment numbers, on the simulator's only thread.
       batch.visitPuts(
           index("osd.store"),
