@@ -10,6 +10,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ReplicaLocationList;
+import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.LayoutFence;
 import io.troupe.gateway.io.Timer;
@@ -43,7 +44,7 @@ public record LayoutGrowthClient(
 
   /**
    * Returns whether the layout covers a write. If the write extends the file, the next span is
-   * requested in time, and at once if the write's OSD is running out of space.
+   * requested in time, and at once if an OSD of the write is running out of space.
    */
   boolean admits(OpenInode open, long offset, long end) {
     FileWriteState file = open.content();
@@ -52,7 +53,7 @@ public record LayoutGrowthClient(
       return false;
     }
     State state = open.growth();
-    long object = layout.striping().objectOf(end - 1);
+
     if (!startsObject(open, end)
         || state.inFlight.isPresent()
         || (state.pausedUntilNanos.isPresent()
@@ -60,10 +61,7 @@ public record LayoutGrowthClient(
       return true;
     }
     long placed = file.layout().writableBytes();
-    OsdId osd = layout.osdOf(object);
-    // The view may lack this file's latest writes, so its size is the margin.
-    if (!space.hasFreeSpace(osd, 2 * end)
-        && !space.hasFreeSpace(osd, layout.bytesOn(osd, offset, placed))) {
+    if (meetsFillingOsd(file, offset, end)) {
       var unused = request(open, end, true);
     } else if (placed - end < Math.min(state.leadBytes, placed / 4)
         && placed < Attributes.MAX_SIZE_BYTES) {
@@ -71,6 +69,27 @@ public record LayoutGrowthClient(
     }
     // A reply that came at once has outdated the caller's layout.
     return space.isPlaced(open, end) && file.target().xlocs().version() == layout.version();
+  }
+
+  /**
+   * Whether an object that a write starts is on an OSD without room for its share of the layout.
+   */
+  private boolean meetsFillingOsd(FileWriteState file, long offset, long end) {
+    ReplicaLocationList layout = file.target().xlocs();
+    StripingPolicy striping = layout.striping();
+    long first =
+        Math.max(
+            striping.objectOf(offset),
+            Math.ceilDiv(file.writtenBytes(), striping.objectSizeBytes()));
+    for (long object = first; object <= striping.objectOf(end - 1); object++) {
+      OsdId osd = layout.osdOf(object);
+      // The view may lack this file's latest writes, so its size is the margin.
+      if (!space.hasFreeSpace(osd, 2 * end)
+          && !space.hasFreeSpace(osd, layout.bytesOn(osd, offset, file.layout().writableBytes()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether a write reaches an object beyond the end of a file whose layout may change. */

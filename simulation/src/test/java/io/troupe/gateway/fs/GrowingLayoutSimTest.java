@@ -2,6 +2,11 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.NodeRegistration;
+import io.troupe.actors.directory.NodeRegistrationFixtures;
+import io.troupe.actors.directory.RegisteredNode;
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
@@ -111,6 +116,40 @@ final class GrowingLayoutSimTest {
     run.write(run.file, 11, 9, 2).orThrow();
 
     assertThat(run.read(run.file, 0, 10)).containsOnly(1);
+    assertThat(run.read(run.file, 10, 10)).containsOnly(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 11})
+  void aWriteOfSeveralObjectsAvoidsAnOsdThatIsKnownToBeFull(int fullObject) throws IOException {
+    Run run = withUnwrittenSpans();
+    run.fillOsdOf(fullObject);
+    NodeRegistration full =
+        NodeRegistrationFixtures.create(
+            run.layout().osdOf(fullObject).store().node(),
+            List.of(Role.OSD),
+            "simulated",
+            Optional.empty(),
+            1L << 30,
+            0);
+    ClusterView view = run.sim.cluster.view;
+    run.sim.cluster.view =
+        new ClusterView(
+            view.version(),
+            view.services().stream()
+                .map(
+                    osd ->
+                        osd.record().node().equals(full.node())
+                            ? new RegisteredNode(full, true, 0, 0, false, false, 0, false)
+                            : osd)
+                .toList(),
+            view.volumes(),
+            view.keepers(),
+            view.protocol(),
+            view.sets());
+
+    run.write(run.file, 10, 10, 2).orThrow();
+
     assertThat(run.read(run.file, 10, 10)).containsOnly(2);
   }
 
