@@ -1,7 +1,5 @@
 package io.troupe.sharding;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.TlsContext;
@@ -111,7 +109,15 @@ final class BrokenLinkClusterTest {
     ClusterNodeFixture leader = nodes.get(0);
     ClusterNodeFixture cutOff = nodes.get(1);
     List<String> seeds = List.of(leader.address());
+    TestConditionPoller.holds(
+        "the DIR has formed",
+        LIMIT,
+        () -> nodes.stream().allMatch(n -> n.dirJoined.toCompletableFuture().isDone()));
     leader.breakLinkTo(cutOff);
+    TestConditionPoller.holds(
+        "the link is broken",
+        LIMIT,
+        () -> PeerLinks.get(leader.system).broken().contains(cutOff.id));
 
     for (int number = 4; number < 10; number++) {
       // Its address is higher, so that the leader stays.
@@ -130,8 +136,12 @@ final class BrokenLinkClusterTest {
               LIMIT,
               _ -> {});
       try {
-        assertThat(Cluster.get(joined.classicSystem()).state().getLeader())
-            .isEqualTo(NodeAddresses.address(leader.address()));
+        TestConditionPoller.holds(
+            "the leader is the same",
+            LIMIT,
+            () ->
+                NodeAddresses.address(leader.address())
+                    .equals(Cluster.get(joined.classicSystem()).state().getLeader()));
       } finally {
         joined.terminate();
         joined.getWhenTerminated().toCompletableFuture().join();

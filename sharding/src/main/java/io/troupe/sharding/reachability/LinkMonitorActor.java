@@ -150,9 +150,10 @@ public final class LinkMonitorActor {
   }
 
   /**
-   * Tells Pekko's leader, or a helper, which members have seen the current membership. Pekko
-   * gossips only to members whose acknowledgement it lacks, so behind a broken link it would never
-   * ask the others.
+   * Tells Pekko's leader, or a helper, which members have seen the current membership. Pekko 1.7
+   * gossips only to members whose acknowledgement it lacks, because it mistakes the cluster size
+   * {@code reduce-gossip-different-view-probability} for a probability. Behind a broken link, it
+   * would never ask the others.
    */
   private void pushGossip(long process) {
     Member to = members.get(process);
