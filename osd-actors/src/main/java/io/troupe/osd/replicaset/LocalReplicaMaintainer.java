@@ -99,7 +99,10 @@ public final class LocalReplicaMaintainer {
     this.codedCopies = new CodedCopyRemover(local, stored.index());
     this.reclaimer =
         new UnreferencedBlockReclaimer(
-            id.node(), local, stored, bytes -> leadership().ifPresent(t -> t.counted(bytes)));
+            id.node(),
+            local,
+            stored,
+            (bytes, settled) -> leadership().ifPresent(t -> t.counted(bytes, settled)));
   }
 
   private final class MemberRole implements ReplicaRepairContext.ReplicaRole {
@@ -234,12 +237,13 @@ public final class LocalReplicaMaintainer {
   interface Leadership {
     boolean serves();
 
-    /** The member has counted the referenced bytes of the set. */
-    void counted(long bytes);
+    /** The member has counted the referenced bytes of the set, completely below a location. */
+    void counted(long bytes, long settled);
   }
 
   void beginLeadership(Leadership now) {
     leadership.set(now);
+    reclaimer.recountSoon(now());
   }
 
   /** Releases the closed store, unless a new leadership has begun. */

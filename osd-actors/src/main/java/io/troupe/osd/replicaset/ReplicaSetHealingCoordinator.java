@@ -88,9 +88,9 @@ public final class ReplicaSetHealingCoordinator implements LocalReplicaMaintaine
   }
 
   @Override
-  public void counted(long bytes) {
+  public void counted(long bytes, long settled) {
     if (isCounted.getAsBoolean()) {
-      blockAllocationTracker.correctBytes(bytes);
+      blockAllocationTracker.correctBytes(bytes, settled);
     }
   }
 

@@ -8,7 +8,8 @@ import io.troupe.osd.store.SegmentCleaner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.LongConsumer;
+import java.util.OptionalLong;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +27,16 @@ final class UnreferencedBlockReclaimer {
 
   private static final int MIN_PAUSE = 10;
 
+  /** Keeps a new master's count away from its failover. */
+  private static final Duration RECOUNT_DELAY = Duration.ofSeconds(30);
+
   private record Round(ReplicaHealingCheckpoint checkpoint, SegmentCleaner.Round work) {}
 
   private final NodeId self;
   private final SegmentCleaner cleaner;
   private final ReferencedBlockIndex index;
 
-  private final LongConsumer counted;
+  private final BiConsumer<Long, Long> counted;
 
   private @Nullable Round round;
   private Optional<ReplicaHealingCheckpoint> last = Optional.empty();
@@ -42,19 +46,28 @@ final class UnreferencedBlockReclaimer {
 
   private long startedAt;
   private long endedAt;
+  private volatile OptionalLong recountAt = OptionalLong.empty();
 
   /**
    * Creates the reclaimer of a copy.
    *
-   * @param counted receives the referenced bytes after each scan
+   * @param counted receives the referenced bytes after each scan, and its settled location
    */
   UnreferencedBlockReclaimer(
-      NodeId self, LocalReplicaDisk disk, ReplicaRepairContext stored, LongConsumer counted) {
+      NodeId self,
+      LocalReplicaDisk disk,
+      ReplicaRepairContext stored,
+      BiConsumer<Long, Long> counted) {
     this.self = self;
     this.index = stored.index();
     this.cleaner = new SegmentCleaner(disk, index, stored.objectsPerStep());
     this.counted = counted;
     disk.setWriteListener(cleaner::onWritten);
+  }
+
+  /** Schedules an indexed round, because a new master inherits an old size. For any thread. */
+  void recountSoon(long now) {
+    recountAt = OptionalLong.of(now + RECOUNT_DELAY.toNanos());
   }
 
   /** Works for some milliseconds, and returns whether there is more to do. */
@@ -70,7 +83,7 @@ final class UnreferencedBlockReclaimer {
       return due.isPresent();
     }
     if (!current.work().isScanned()) {
-      scan(current.work());
+      scan(current.work(), current.checkpoint().settled());
     } else if (current.work().free()) {
       last = Optional.of(current.checkpoint());
       unfinished = current.work().hasLeftovers() ? current : null;
@@ -103,7 +116,11 @@ final class UnreferencedBlockReclaimer {
     }
     long elapsed = endedAt - startedAt;
     Long token = checkpoint.rejoinTokens().get(self);
-    if (unfinished != null
+    boolean recounts =
+        cleaner.isIndexed()
+            && recountAt.stream().anyMatch(at -> at - startedAt > 0 && now - at >= 0);
+    if (recounts
+        || unfinished != null
         || (token != null && !token.equals(last.get().rejoinTokens().get(self)))) {
       return now - endedAt >= MIN_PAUSE * elapsed;
     }
@@ -111,11 +128,12 @@ final class UnreferencedBlockReclaimer {
         && now - endedAt >= Math.max(INTERVAL.toNanos(), PERIODIC_PAUSE * elapsed);
   }
 
-  private void scan(SegmentCleaner.Round work) {
+  private void scan(SegmentCleaner.Round work, long settled) {
     work.scan();
     if (work.isScanned()) {
       counted.accept(
-          work.counts().values().stream().mapToLong(n -> n).sum() * ReplicatedSegmentFile.BLOCK);
+          work.counts().values().stream().mapToLong(n -> n).sum() * ReplicatedSegmentFile.BLOCK,
+          settled);
     }
   }
 }

@@ -71,9 +71,15 @@ public final class BlockAllocationTracker {
     return Math.max(0, uncountedBytes + countedBytes());
   }
 
-  /** Replaces the inherited size, which lacks the last changes of a master that crashed. */
-  public void correctBytes(long counted) {
-    uncountedBytes = counted - countedBytes();
+  /**
+   * Corrects the inherited size, which lacks the last changes of the previous master.
+   *
+   * @param settled the count may lack the blocks from this location on, whose commits came later
+   */
+  public void correctBytes(long counted, long settled) {
+    long least = counted - countedBytes();
+    long later = segmentAllocator.blocksAllocatedFrom(settled) * BlockMap.BLOCK_BYTES;
+    uncountedBytes = Math.clamp(uncountedBytes, least, least + later);
   }
 
   private long countedBytes() {

@@ -229,6 +229,15 @@ final class SegmentBlockAllocator implements AutoCloseable {
     return end;
   }
 
+  /** Returns an upper bound of the blocks that this start has allocated from a location on. */
+  long blocksAllocatedFrom(long location) {
+    long from = Math.max(location, BlockMap.location(firstNew, 0));
+    long to = Math.max(from, end);
+    return (long) (BlockMap.segmentOf(to) - BlockMap.segmentOf(from)) * blocksPerSegment
+        + (int) to
+        - (int) from;
+  }
+
   private void reserve(int id) {
     try {
       objectStoreIdentity.reserve(id);

@@ -742,6 +742,32 @@ final class ReplicaSetRecoveryTest {
   }
 
   @Test
+  void aNewMasterSoonCountsTheWritesAfterTheLastCheckpoint() throws Exception {
+    write(3);
+    store.indexSegmentsWhen(() -> true);
+    steps(3);
+    write(30);
+
+    serve();
+    steps(3);
+
+    assertThat(store.allocations().bytes()).isEqualTo(30L * OBJECT);
+  }
+
+  @Test
+  void aCountDoesNotDropUncommittedWritesFromTheSize() throws Exception {
+    FileDataHandle file = store.open(FILE);
+    file.write(0, 0, MemorySegment.ofArray(content(0)));
+    now += Duration.ofHours(1).toNanos();
+    steps(3);
+
+    assertThat(file.sync(Durability.SYNC).toCompletableFuture()).isCompleted();
+    file.committed();
+
+    assertThat(store.allocations().bytes()).isEqualTo(OBJECT);
+  }
+
+  @Test
   void aBackfillListsNoDirectory() throws Exception {
     write(30);
     steps(3);
