@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -108,6 +109,7 @@ final class CodedVolumeTest {
         convertsFilesInUse(client);
         rebuildsTheShardsOfAnEmptiedOsd(cluster);
         first.verify();
+        awaitNoUnreplicatedData(client);
         survivesTwoDeadOsds(cluster, second);
       }
     }
@@ -225,6 +227,17 @@ final class CodedVolumeTest {
         TestConditionPoller.holds("the shards are deleted", LIMIT, () -> shardFileBytes() < MIB);
       }
     }
+  }
+
+  /** A dead OSD cannot be removed if its last report still had the files of a removed volume. */
+  private static void awaitNoUnreplicatedData(TroupeClient client) {
+    TestConditionPoller.holds(
+        "no OSD reports unreplicated data",
+        LIMIT,
+        () ->
+            get(client.status()).services().stream()
+                .filter(service -> service.record().has(Role.OSD))
+                .allMatch(osd -> osd.record().onlyHere().equals(Optional.of(0L))));
   }
 
   private void survivesTwoDeadOsds(OsdClusterFixture cluster, ModelFile file) throws IOException {
