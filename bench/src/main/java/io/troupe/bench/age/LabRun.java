@@ -140,7 +140,7 @@ final class LabRun {
 
   private Optional<Throwable> supervise(Path root, Scenario scenario) throws InterruptedException {
     try (BenchCluster cluster =
-        BenchCluster.withoutNodes(BenchCluster.Layout.FOR_FAULTS, true, root)) {
+        BenchCluster.withoutNodes(BenchCluster.Layout.FOR_AGING, true, root)) {
       note("logs: " + root);
       cluster.usePrivateSharedMemory();
       var unused =

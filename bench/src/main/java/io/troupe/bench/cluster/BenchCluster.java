@@ -47,6 +47,8 @@ public final class BenchCluster implements AutoCloseable {
   public enum Layout {
     /** Three metadata nodes. Each process has its own host, and may be short-lived. */
     FOR_FAULTS,
+    /** The caller adds hosts and nodes. They use the optimizing compiler, which TLS needs. */
+    FOR_AGING,
     /** One metadata node. All processes share a host, and rebalancing is off. */
     FOR_SPEED,
     /** The caller adds the hosts and the nodes, which have the default settings. */
@@ -276,7 +278,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /** Returns the host of a process, and connects it to the switch if it is new. */
   public VirtualNetwork.Host host(String process) throws IOException {
-    String name = layout == Layout.FOR_FAULTS ? process : "host";
+    String name = layout == Layout.FOR_FAULTS || layout == Layout.FOR_AGING ? process : "host";
     VirtualNetwork.Host host = hosts.get(name);
     if (host == null) {
       host = network.add(name);
@@ -291,7 +293,7 @@ public final class BenchCluster implements AutoCloseable {
     arguments.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size(), security()));
     arguments.addAll(
         switch (layout) {
-          case FOR_FAULTS -> List.of("-Dtroupe.osd.replace-after=30s");
+          case FOR_FAULTS, FOR_AGING -> List.of("-Dtroupe.osd.replace-after=30s");
           case FOR_SPEED -> List.of("-Dtroupe.directory.balance-interval=0s");
           case CUSTOM -> List.of();
         });
@@ -338,7 +340,8 @@ public final class BenchCluster implements AutoCloseable {
    * commands.
    */
   public List<String> commandLine(String... subcommand) {
-    List<String> words = JvmCommandLine.build(subcommand[0], layout == Layout.FOR_FAULTS);
+    boolean isShortLived = layout == Layout.FOR_FAULTS || subcommand[0].equals("status");
+    List<String> words = JvmCommandLine.build(subcommand[0], isShortLived);
     words.addAll(List.of(subcommand));
     return asClient(words);
   }
