@@ -1,4 +1,5 @@
 package io.troupe.actors.fs;
+import java.util.function.IntPredicate;
 
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.schema.AddedInLaterRelease;
@@ -179,10 +180,7 @@ public record ReplicaLocationList(
     long objects = Math.ceilDiv(endBytes, striping().objectSizeBytes());
     return spans.isEmpty()
         ? osds().subList(0, (int) Math.min(objects, striping().width()))
-        : IntStream.range(0, parts.size())
-            .filter(c -> nextObject(c, 0) < objects)
-            .mapToObj(parts::get)
-            .toList();
+        : partsWhere(column -> nextObject(column, 0) < objects);
   }
 
   /**
@@ -194,10 +192,7 @@ public record ReplicaLocationList(
       return osds();
     }
     long objects = Math.ceilDiv(endBytes, striping().objectSizeBytes());
-    return IntStream.range(0, parts.size())
-        .filter(c -> c < striping().width() || nextObject(c, 0) < objects)
-        .mapToObj(parts::get)
-        .toList();
+    return partsWhere(column -> column < striping().width() || nextObject(column, 0) < objects);
   }
 
   /**
@@ -223,10 +218,10 @@ public record ReplicaLocationList(
 
   /** Returns the parts that have objects from the given one on. */
   public List<OsdId> osdsFrom(long object) {
-    return osds().stream()
-        .filter(part -> nextObject(osds().indexOf(part), object) < Long.MAX_VALUE)
-        .toList();
-  }
+    return partsWhere(column -> nextObject(column, object) < Long.MAX_VALUE); }
+
+private List<OsdId> partsWhere(IntPredicate column) {
+return IntStream.range(0, osds().size()).filter(column).mapToObj(osds()::get).toList(); }
 
   /** Returns the size of those objects of a part that overlap a range of the file. */
   public long bytesOn(OsdId part, long fromBytes, long endBytes) {
