@@ -1,5 +1,4 @@
 package io.troupe.actors.fs;
-import java.util.function.IntPredicate;
 
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.schema.AddedInLaterRelease;
@@ -7,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
@@ -218,10 +218,12 @@ public record ReplicaLocationList(
 
   /** Returns the parts that have objects from the given one on. */
   public List<OsdId> osdsFrom(long object) {
-    return partsWhere(column -> nextObject(column, object) < Long.MAX_VALUE); }
+    return partsWhere(column -> nextObject(column, object) < Long.MAX_VALUE);
+  }
 
-private List<OsdId> partsWhere(IntPredicate column) {
-return IntStream.range(0, osds().size()).filter(column).mapToObj(osds()::get).toList(); }
+  private List<OsdId> partsWhere(IntPredicate column) {
+    return IntStream.range(0, osds().size()).filter(column).mapToObj(osds()::get).toList();
+  }
 
   /** Returns the size of those objects of a part that overlap a range of the file. */
   public long bytesOn(OsdId part, long fromBytes, long endBytes) {

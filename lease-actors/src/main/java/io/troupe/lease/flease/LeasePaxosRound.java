@@ -29,26 +29,24 @@ final class LeasePaxosRound {
   private long no;
   private final List<LeaseMessage.Vote> votes = new ArrayList<>(3);
   private @Nullable Lease proposal;
+  private @Nullable LeaseMessage request;
   private MasterEpoch epoch = MasterEpoch.NONE;
 
-  private LeasePaxosRound(
-      PaxosBallot ballot, long began, int members, int quorum, Phase phase, long deadline) {
+  private LeasePaxosRound(PaxosBallot ballot, long began, int members, int quorum, Phase phase) {
     this.ballot = ballot;
     this.began = began;
     this.members = members;
     this.quorum = quorum;
     this.phase = phase;
-    this.deadline = deadline;
   }
 
-  static LeasePaxosRound full(
-      PaxosBallot ballot, long began, int members, int quorum, long deadline) {
-    return new LeasePaxosRound(ballot, began, members, quorum, Phase.PREPARE, deadline);
+  static LeasePaxosRound full(PaxosBallot ballot, long began, int members, int quorum) {
+    return new LeasePaxosRound(ballot, began, members, quorum, Phase.PREPARE);
   }
 
   static LeasePaxosRound renewal(
-      PaxosBallot ballot, long began, int members, int quorum, long deadline, Lease lease) {
-    LeasePaxosRound r = new LeasePaxosRound(ballot, began, members, quorum, Phase.RENEW, deadline);
+      PaxosBallot ballot, long began, int members, int quorum, Lease lease) {
+    LeasePaxosRound r = new LeasePaxosRound(ballot, began, members, quorum, Phase.RENEW);
     r.proposal = lease;
     return r;
   }
@@ -59,6 +57,20 @@ final class LeasePaxosRound {
 
   long deadline() {
     return deadline;
+  }
+
+  /** Records the request of this phase, and until when it awaits replies. */
+  void sent(LeaseMessage message, long newDeadline) {
+    request = message;
+    deadline = newDeadline;
+  }
+
+  /**
+   * Returns the request of this phase, unless a participant has rejected it or may do so silently:
+   * after its mute period, it answers only the Prepare of a new round.
+   */
+  Optional<LeaseMessage> repeatableRequest() {
+    return no == 0 && phase != Phase.PREPARE ? Optional.ofNullable(request) : Optional.empty();
   }
 
   Optional<Lease> proposal() {
@@ -104,10 +116,9 @@ final class LeasePaxosRound {
     return recordAgreement(member);
   }
 
-  void propose(Lease lease, long newDeadline) {
+  void propose(Lease lease) {
     proposal = lease;
     phase = Phase.ACCEPT;
-    deadline = newDeadline;
     yes = 0;
     no = 0;
   }

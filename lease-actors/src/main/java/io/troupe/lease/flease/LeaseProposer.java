@@ -201,12 +201,7 @@ final class LeaseProposer {
     }
     LeasePaxosRound r = round;
     if (r != null && now >= r.deadline()) {
-      round = null;
-      if (r.phase() == LeasePaxosRound.Phase.RENEW) {
-        startFullRound(now);
-      } else {
-        failed(now);
-      }
+      timedOut(r, now);
     }
     if (round == null && now >= nextTry) {
       if (autoRenew && !confirmed) {
@@ -216,6 +211,16 @@ final class LeaseProposer {
         tryNow(now);
       }
     }
+  }
+
+  /**
+   * A holder repeats its request, so that late replies still count. A new round would discard them,
+   * and add to the load that delays them.
+   */
+  private void timedOut(LeasePaxosRound r, long now) {
+    r.repeatableRequest()
+        .filter(_ -> held != null && autoRenew)
+        .ifPresentOrElse(request -> send(r, request, now), () -> declined(r, now));
   }
 
   private void lose(Lease lease, long now) {
@@ -261,11 +266,10 @@ final class LeaseProposer {
 
   private void renew(Lease lease, long now) {
     Lease longer = new Lease(self, lease.epoch(), Math.max(lease.until(), now + leaseLength()));
-    LeasePaxosRound r =
-        LeasePaxosRound.renewal(heldIn, now, members.size(), quorum, now + phaseTimeout(), longer);
+    LeasePaxosRound r = LeasePaxosRound.renewal(heldIn, now, members.size(), quorum, longer);
     round = r;
     LeaseMessage.Renew message = new LeaseMessage.Renew(cell, view.version(), r.ballot, longer);
-    broadcast(message);
+    send(r, message, now);
     handleOwn(acceptor.renew(message, now), now);
   }
 
@@ -277,9 +281,10 @@ final class LeaseProposer {
         rules.isEnabled(Rule.OWN_BALLOTS)
             ? new PaxosBallot(number, self, incarnation)
             : new PaxosBallot(number, PaxosBallot.NONE.node(), 0);
-    round = LeasePaxosRound.full(ballot, now, members.size(), quorum, now + phaseTimeout());
+    LeasePaxosRound r = LeasePaxosRound.full(ballot, now, members.size(), quorum);
+    round = r;
     LeaseMessage.Prepare message = new LeaseMessage.Prepare(cell, view.version(), ballot, now);
-    broadcast(message);
+    send(r, message, now);
     handleOwn(acceptor.prepare(self, message, isAlone(), now), now);
   }
 
@@ -318,10 +323,10 @@ final class LeaseProposer {
   }
 
   private void propose(LeasePaxosRound r, Lease lease, long now) {
-    r.propose(lease, now + phaseTimeout());
+    r.propose(lease);
     LeaseMessage.Accept message =
         new LeaseMessage.Accept(cell, view.version(), r.ballot, r.began, lease);
-    broadcast(message);
+    send(r, message, now);
     handleOwn(acceptor.accept(message, isAlone(), now), now);
   }
 
@@ -513,6 +518,11 @@ final class LeaseProposer {
 
   private boolean isAlone() {
     return view.isAlone();
+  }
+
+  private void send(LeasePaxosRound r, LeaseMessage request, long now) {
+    r.sent(request, now + phaseTimeout());
+    broadcast(request);
   }
 
   private void broadcast(LeaseMessage message) {

@@ -31,6 +31,7 @@ final class DistantLeaseTest {
   private final List<LeaseStateMachine> machines = new ArrayList<>();
   private final List<LeaseEvent.Lost> lost = new ArrayList<>();
   private int cutOff = -1;
+  private Duration oneWay = Duration.ZERO;
 
   private void start(Duration actualRoundTrip, Duration measuredRoundTrip) {
     for (NodeId node : NODES) {
@@ -52,14 +53,15 @@ final class DistantLeaseTest {
       machine.acquire(CELL, new LeaseGroupMembership(1, NODES), DURATION, true, now());
       machines.add(machine);
     }
-    tick(actualRoundTrip.dividedBy(2));
+    oneWay = actualRoundTrip.dividedBy(2);
+    tick();
   }
 
   private long now() {
     return events.epochMicros();
   }
 
-  private void tick(Duration oneWay) {
+  private void tick() {
     for (int i = 0; i < NODES.size(); i++) {
       int from = i;
       machines.get(from).confirm(CELL, now());
@@ -77,7 +79,7 @@ final class DistantLeaseTest {
               });
     }
     assertThat(holders()).hasSizeLessThan(2);
-    events.after(Duration.ofMillis(10), () -> tick(oneWay));
+    events.after(Duration.ofMillis(10), this::tick);
   }
 
   private List<Integer> holders() {
@@ -108,5 +110,17 @@ final class DistantLeaseTest {
     events.runFor(Duration.ofMillis(failoverMillis));
 
     assertThat(holders()).hasSize(1).doesNotContain(cutOff);
+  }
+
+  @Test
+  void aHolderKeepsItsLeaseWhileRepliesComeAfterTheTimeout() {
+    start(Duration.ofMillis(2), Duration.ZERO);
+    events.runFor(Duration.ofSeconds(10));
+
+    oneWay = Duration.ofMillis(300);
+    events.runFor(Duration.ofSeconds(60));
+
+    assertThat(holders()).hasSize(1);
+    assertThat(lost).isEmpty();
   }
 }
