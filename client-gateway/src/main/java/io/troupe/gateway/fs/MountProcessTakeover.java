@@ -305,7 +305,7 @@ record MountProcessTakeover(
         .thenCompose(done -> awaitTime(cacheExpiryNanos))
         .thenCompose(
             done -> broadcast(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
-        .thenCompose(done -> leaveSnapshots(dead))
+        .thenRun(() -> leaveSnapshots(dead))
         .thenCompose(done -> inBatches(handles, handle -> open(handle, connected)))
         .thenRun(() -> held.forEach(this::inheritClaim))
         .thenCompose(done -> inBatches(recovery.inodes(), this::resumeClosedFile))
@@ -410,12 +410,17 @@ record MountProcessTakeover(
   }
 
   /** Keeps later snapshots from naming the dead process as a client that does not respond. */
-  private CompletionStage<?> leaveSnapshots(Identity dead) {
-    return ClusterFeature.SNAPSHOTS.isEnabled(cluster.view())
-        ? cluster.<Done>askVolume(
-            new PartitionId(volume, 0),
-            r -> new VolumeCommand.Snapshots(new SnapshotRequest.Leave(dead.holder(), r, "")))
-        : CompletableFuture.completedFuture(Done.DONE);
+  private void leaveSnapshots(Identity dead) {
+    if (ClusterFeature.SNAPSHOTS.isEnabled(cluster.view())) {
+      var unused =
+          mrc.<Done>whileUnanswered(
+              () ->
+                  cluster.askVolume(
+                      new PartitionId(volume, 0),
+                      r ->
+                          new VolumeCommand.Snapshots(
+                              new SnapshotRequest.Leave(dead.holder(), r, ""))));
+    }
   }
 
   /**

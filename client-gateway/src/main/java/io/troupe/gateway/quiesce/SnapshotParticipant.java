@@ -17,6 +17,7 @@ import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
 import io.troupe.gateway.io.ObjectIo;
+import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import java.lang.foreign.MemorySegment;
@@ -45,6 +46,9 @@ public final class SnapshotParticipant {
   private static final Duration POLL_TIMEOUT = QuiesceStep.POLL_WAIT.plusMillis(500);
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
+
+  /** Outlasts a failover. Snapshots would name a client that has not left for an hour. */
+  private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * The rest of the client.
@@ -76,6 +80,7 @@ public final class SnapshotParticipant {
   private long leaseEndNanos;
   private long polls;
   private long step;
+  private CompletionStage<Result<Done>> left = AsyncResultCombinators.done();
   private Optional<Result<Done>> outcome = Optional.empty();
 
   /** Creates a participant whose replies and timers all run in the gateway actor. */
@@ -170,14 +175,18 @@ public final class SnapshotParticipant {
     isPolling = false;
     polls++;
     barrier.release(this::isOpen);
-    return wasPolling
-        ? BackgroundExceptionHandler.ask(
-            () ->
-                cluster.<Done>askVolume(
-                    coordinator,
-                    r ->
-                        new VolumeCommand.Snapshots(new SnapshotRequest.Leave(client.id(), r, ""))))
-        : AsyncResultCombinators.done();
+    if (wasPolling) {
+      left =
+          BackgroundExceptionHandler.ask(
+              () -> new RetryExecutor(timer, LEAVE_TIMEOUT).whileUnanswered(this::sendLeave));
+    }
+    return left;
+  }
+
+  private CompletionStage<Result<Done>> sendLeave() {
+    return cluster.askVolume(
+        coordinator,
+        r -> new VolumeCommand.Snapshots(new SnapshotRequest.Leave(client.id(), r, "")));
   }
 
   /** Sends a poll that supersedes all earlier ones. */

@@ -307,6 +307,20 @@ class SnapshotParticipantTest {
   }
 
   @Test
+  void leavingEndsOnlyWhenACoordinatorHasAnswered() {
+    register();
+    var unused = participant.leave();
+    requests.getLast().refuse(Errno.EAGAIN, "no master");
+    runMillis(1_000);
+    CompletionStage<Result<Done>> left = participant.leave();
+    assertThat(left).isNotDone();
+
+    ((SnapshotRequest.Leave) requests.getLast()).replyTo().tell(OK);
+
+    assertThat(left).isCompletedWithValue(OK);
+  }
+
+  @Test
   void aClosedVolumeLeavesByItself() {
     register();
     isDone = true;

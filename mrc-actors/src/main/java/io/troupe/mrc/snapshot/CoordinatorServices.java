@@ -62,6 +62,9 @@ public interface CoordinatorServices {
    */
   void commit(Map<Integer, Optional<byte[]>> records, Consumer<Result<Done>> answer);
 
+  /** False while a node of release 0.3 may take over, which would misread client registrations. */
+  boolean mayStoreRegistrations();
+
   void schedule(Duration pause, Runnable action);
 
   /** A monotonic clock. */

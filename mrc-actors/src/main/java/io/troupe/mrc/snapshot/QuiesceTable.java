@@ -6,18 +6,23 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.snapshot.InformedStores;
 import io.troupe.actors.snapshot.QuiesceStep;
 import io.troupe.actors.volume.SnapshotRequest;
+import io.troupe.mrc.snapshot.RegistrationStore.Registration;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
  * The clients that change the volume, and how far each has come with the current {@link
- * QuiesceStep}. Clients poll, so the coordinator needs no connection to them. Nothing here is
- * durable.
+ * QuiesceStep}. Clients poll, so the coordinator needs no connection to them. A client gets its
+ * first answer after the {@link RegistrationStore} has tried to store it.
  */
 final class QuiesceTable {
   /**
@@ -56,35 +61,57 @@ final class QuiesceTable {
       Optional<Result<Done>> outcome) {}
 
   private static final class Client {
-    SnapshotRequest.Poll last;
+    final ClientId id;
+    final String label;
+
+    /** Empty for a client that only an earlier coordinator has heard from. */
+    Optional<SnapshotRequest.Poll> last = Optional.empty();
+
     long heardMillis;
     boolean isParked;
     boolean hasLeft;
+    boolean isRegistering;
+    boolean isStoredAsSilent;
 
-    Client(SnapshotRequest.Poll first) {
-      this.last = first;
+    Client(ClientId id, String label) {
+      this.id = id;
+      this.label = label;
+    }
+
+    boolean hasSent(long pollNumber) {
+      return last.filter(poll -> poll.number() >= pollNumber).isPresent();
     }
   }
 
   private final CoordinatorServices services;
   private final Map<ClientId, Client> clients = new LinkedHashMap<>();
   private final Map<String, Integer> clientsPerKey = new HashMap<>();
+  private final RegistrationStore registrations;
   private QuiesceStep step;
 
-  QuiesceTable(CoordinatorServices services, InformedStores informed) {
+  QuiesceTable(
+      CoordinatorServices services, SortedMap<Integer, byte[]> records, InformedStores informed) {
     this.services = services;
     // Odd, so never 0; and from the clock, so that it differs from the ids of earlier coordinators.
     this.step =
         new QuiesceStep(
             services.now().toEpochMilli() << 20 | 1, QuiesceStep.Action.RUN, 0, informed);
+    this.registrations = new RegistrationStore(services);
+    for (Registration stored : registrations.load(records)) {
+      Client client = add(stored.id(), stored.label());
+      Instant now = services.now();
+      Instant heard = stored.silentSince().filter(now::isAfter).orElse(now);
+      client.heardMillis = services.millis() - Duration.between(heard, now).toMillis();
+      client.isStoredAsSilent = stored.silentSince().isPresent();
+    }
   }
 
   QuiesceStep step() {
     return step;
   }
 
-  boolean isEmpty() {
-    return clients.isEmpty();
+  boolean isIdle() {
+    return clients.isEmpty() && registrations.isIdle();
   }
 
   /** Makes a new step the current one, and answers the waiting polls with it. */
@@ -94,29 +121,31 @@ final class QuiesceTable {
   }
 
   private void answer(Client client) {
-    if (client.isParked) {
+    if (client.isParked && !client.isRegistering) {
       client.isParked = false;
-      client.last.replyTo().tell(Result.ok(step));
+      client.last.orElseThrow().replyTo().tell(Result.ok(step));
     }
   }
 
   void poll(SnapshotRequest.Poll poll) {
     ClientId id = ClientId.of(poll);
     Client known = clients.get(id);
-    if (known == null ? !hasRoomFor(id) : known.hasLeft || poll.number() <= known.last.number()) {
+    if (known == null ? !hasRoomFor(id) : known.hasLeft || known.hasSent(poll.number())) {
       poll.refuse(Errno.EAGAIN, "the poll is outdated, or the volume has too many clients");
       return;
     }
-    Client client = known == null ? register(id, poll) : known;
+    Client client = known == null ? add(id, shortened(poll.label())) : known;
     answer(client);
-    client.last = poll;
+    client.last = Optional.of(poll);
     client.heardMillis = services.millis();
     client.isParked = true;
-    if (poll.step() == step.id()) {
+    if (known == null || client.isStoredAsSilent) {
+      register(client);
+    } else if (poll.step() == step.id()) {
       services.schedule(
           QuiesceStep.POLL_WAIT,
           () -> {
-            if (client.last.number() == poll.number()) {
+            if (client.last.orElseThrow().number() == poll.number()) {
               answer(client);
             }
           });
@@ -131,35 +160,62 @@ final class QuiesceTable {
             || clientsPerKey.getOrDefault(id.keyName(), 0) < MAX_CLIENTS_PER_KEY);
   }
 
-  private Client register(ClientId id, SnapshotRequest.Poll first) {
-    Client client = new Client(first);
+  /** Answers also after a failure, because a client that gets no answer writes anyway. */
+  private void register(Client client) {
+    client.isRegistering = true;
+    client.isStoredAsSilent = false;
+    registrations.put(
+        new Registration(client.id, client.label, Optional.empty()),
+        _ -> {
+          client.isRegistering = false;
+          answer(client);
+        });
+  }
+
+  private Client add(ClientId id, String label) {
+    Client client = new Client(id, label);
     clients.put(id, client);
-    countClient(id);
+    clientsPerKey.merge(id.keyName(), 1, Integer::sum);
     return client;
   }
 
-  private void countClient(ClientId id) {
-    clientsPerKey.merge(id.keyName(), 1, Integer::sum);
-  }
-
   /** Keeps the entry for a while, so that a delayed poll does not register the client again. */
-  void leave(ClientId id) {
+  void leave(ClientId id, Consumer<Result<Done>> then) {
     Client client = clients.get(id);
     if (client != null) {
       client.hasLeft = true;
       answer(client);
     }
+    registrations.remove(id, then);
+  }
+
+  /** Records which clients have fallen silent, and retries failed commits. */
+  void storeRegistrations() {
+    for (Client client : clients.values()) {
+      long silentMillis = services.millis() - client.heardMillis;
+      if (silentMillis > QuiesceStep.SILENCE_LIMIT.toMillis()
+          && !client.hasLeft
+          && !client.isStoredAsSilent) {
+        client.isStoredAsSilent = true;
+        Instant since = services.now().minusMillis(silentMillis);
+        registrations.put(new Registration(client.id, client.label, Optional.of(since)), _ -> {});
+      }
+    }
+    registrations.commit();
   }
 
   void forgetSilent() {
     long now = services.millis();
     // Crashed clients must not fill the table, and keep live ones from registering.
     long limit = clients.size() < MAX_CLIENTS_PER_KEY ? SILENT_MILLIS : DEPARTED_MILLIS;
-    if (clients
-        .values()
-        .removeIf(c -> now - c.heardMillis > (c.hasLeft ? DEPARTED_MILLIS : limit))) {
-      clientsPerKey.clear();
-      clients.keySet().forEach(this::countClient);
+    List<Client> expired =
+        clients.values().stream()
+            .filter(c -> now - c.heardMillis > (c.hasLeft ? DEPARTED_MILLIS : limit))
+            .toList();
+    for (Client client : expired) {
+      clients.remove(client.id);
+      clientsPerKey.computeIfPresent(client.id.keyName(), (_, n) -> n == 1 ? null : n - 1);
+      registrations.remove(client.id, _ -> {});
     }
   }
 
@@ -167,7 +223,7 @@ final class QuiesceTable {
   Set<Long> departedHolders() {
     return clients.values().stream()
         .filter(c -> c.hasLeft)
-        .map(c -> c.last.client())
+        .map(c -> c.id.holder())
         .collect(Collectors.toSet());
   }
 
@@ -183,11 +239,13 @@ final class QuiesceTable {
         .map(
             c ->
                 new Status(
-                    ClientId.of(c.last),
-                    shortened(c.last.label()),
+                    c.id,
+                    c.label,
                     now - c.heardMillis > QuiesceStep.SILENCE_LIMIT.toMillis(),
-                    c.last.hasChanged(),
-                    c.last.outcome().filter(o -> c.last.step() == step.id())))
+                    c.last.map(SnapshotRequest.Poll::hasChanged).orElse(true),
+                    c.last
+                        .filter(poll -> poll.step() == step.id())
+                        .flatMap(SnapshotRequest.Poll::outcome)))
         .toList();
   }
 

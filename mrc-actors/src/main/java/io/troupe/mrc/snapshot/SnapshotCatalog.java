@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 
 /**
  * The coordinator's durable state. Record 0 is the head, and each snapshot has a record with its
- * number. Texts are a length (u16) and UTF-8.
+ * number. Negative numbers belong to {@link RegistrationStore}. Texts are a length (u16) and UTF-8.
  *
  * <pre>
  *   head     | format 1 (u8) | {@link Installed} | pending (i32) | removals (u16) | each: number (i32) |
@@ -262,10 +262,11 @@ record SnapshotCatalog(
   }
 
   static SnapshotCatalog decode(SortedMap<Integer, byte[]> records) {
-    if (records.isEmpty()) {
+    byte[] head = records.get(0);
+    if (head == null) {
       return EMPTY;
     }
-    ByteBuffer in = open(records.firstEntry().getValue());
+    ByteBuffer in = open(head);
     Installed installed = Installed.decode(in);
     int pending = in.getInt();
     List<Integer> removing = new ArrayList<>();
@@ -316,7 +317,7 @@ record SnapshotCatalog(
     return new Entry(new SnapshotInfo(number, name, created, origin, leftOut), token);
   }
 
-  private static String text(ByteBuffer in) {
+  static String text(ByteBuffer in) {
     byte[] bytes = new byte[Short.toUnsignedInt(in.getShort())];
     in.get(bytes);
     return new String(bytes, UTF_8);

@@ -93,7 +93,7 @@ public final class SnapshotCoordinator {
     this.volume = volume;
     this.services = services;
     this.catalog = new CatalogStore(services, SnapshotCatalog.decode(records), this::advance);
-    this.clients = new QuiesceTable(services, catalog.get().installed().informed());
+    this.clients = new QuiesceTable(services, records, catalog.get().installed().informed());
     this.distributor = new SnapshotDistributor(services, catalog);
     this.readyMillis = services.millis() + (isNewVolume ? 0 : QuiesceStep.SILENCE_LIMIT.toMillis());
   }
@@ -148,8 +148,7 @@ public final class SnapshotCoordinator {
         scheduleTick();
       }
       case SnapshotRequest.Leave r -> {
-        clients.leave(new QuiesceTable.ClientId(r.keyName(), r.client()));
-        r.replyTo().tell(Result.ok(Done.DONE));
+        clients.leave(new QuiesceTable.ClientId(r.keyName(), r.client()), r.replyTo()::tell);
         attempt.ifPresent(SnapshotAttempt::check);
       }
     }
@@ -174,7 +173,7 @@ public final class SnapshotCoordinator {
     if (!isTicking
         && (catalog.get().set().version() > 0
             || catalog.get().schedule().isPresent()
-            || !clients.isEmpty())) {
+            || !clients.isIdle())) {
       isTicking = true;
       services.schedule(
           TICK,
@@ -189,6 +188,7 @@ public final class SnapshotCoordinator {
     if (attempt.isEmpty()) {
       clients.forgetSilent();
     }
+    clients.storeRegistrations();
     catalog.get().schedule().ifPresent(this::runSchedule);
     advance();
   }

@@ -216,6 +216,7 @@ final class MetadataPartitionServer {
         new PartitionSnapshotService(
             partition,
             growth::participants,
+            () -> clusterProtocol,
             loader.records(),
             new PartitionFreeze.Parts(
                 namespace,

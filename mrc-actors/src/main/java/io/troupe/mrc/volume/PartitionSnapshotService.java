@@ -1,6 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.ask.RequestWithErrorReply;
+import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.directory.PlacementScope;
 import io.troupe.actors.errors.Done;
@@ -44,6 +45,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class PartitionSnapshotService {
   private final PartitionId partition;
   private final IntSupplier partitions;
+  private final IntSupplier clusterProtocol;
   private final MetadataKeyValueReader records;
   private final PartitionFreeze.Parts parts;
   private final PartitionRuntimeServices context;
@@ -55,6 +57,7 @@ final class PartitionSnapshotService {
   PartitionSnapshotService(
       PartitionId partition,
       IntSupplier partitions,
+      IntSupplier clusterProtocol,
       MetadataKeyValueReader records,
       PartitionFreeze.Parts parts,
       PartitionRuntimeServices context,
@@ -62,6 +65,7 @@ final class PartitionSnapshotService {
       Consumer<Runnable> guarded) {
     this.partition = partition;
     this.partitions = partitions;
+    this.clusterProtocol = clusterProtocol;
     this.records = records;
     this.parts = parts;
     this.context = context;
@@ -269,6 +273,11 @@ final class PartitionSnapshotService {
                       n -> n.snapshots().updateCatalog(changes),
                       result -> context.schedule(Duration.ZERO, () -> answer.accept(result)))
                   .synced());
+    }
+
+    @Override
+    public boolean mayStoreRegistrations() {
+      return ClusterFeature.SAFE_WRITE_BACK.isEnabled(clusterProtocol.getAsInt());
     }
 
     @Override

@@ -62,6 +62,7 @@ final class InMemoryCoordinatorServices implements CoordinatorServices {
   Predicate<Object> admits = request -> true;
 
   boolean isDiskFull;
+  boolean hasOlderNode;
   private SnapshotCoordinator coordinator;
   private int incarnation;
 
@@ -186,6 +187,11 @@ final class InMemoryCoordinatorServices implements CoordinatorServices {
     }
     replyTo(answer)
         .tell(isDiskFull ? Result.failed(Errno.ENOSPC, "the disk is full") : Result.ok(Done.DONE));
+  }
+
+  @Override
+  public boolean mayStoreRegistrations() {
+    return !hasOlderNode;
   }
 
   @Override

@@ -206,6 +206,55 @@ class SnapshotCoordinatorTest {
   }
 
   @Test
+  void aNewCoordinatorNamesOnlyTheSilentClientsOfItsPredecessor() {
+    client(1, "gone").isSilent = true;
+    client(2, "live");
+    services.<Done>ask(r -> new SnapshotRequest.Leave(1, r, "")).orThrow();
+    client(3, "büro").isSilent = true;
+
+    services.restart();
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("büro (does not respond)");
+  }
+
+  @Test
+  void restartsDoNotExtendTheHourOfASilentClient() {
+    client(1, "crashed").isSilent = true;
+    PollingClientStub returning = client(2, "returned");
+    returning.isSilent = true;
+    runSeconds(1_800);
+    returning.isSilent = false;
+    returning.poll();
+    runSeconds(1);
+    returning.isSilent = true;
+
+    services.restart();
+    runSeconds(1_800);
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("returned (does not respond)");
+    runSeconds(1_801);
+    assertThat(services.records.headMap(0)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRegistrationIsStoredAfterAFullDiskOrAnUpgrade(boolean isDiskFull) {
+    services.isDiskFull = isDiskFull;
+    services.hasOlderNode = !isDiskFull;
+    PollingClientStub client = client(1, "a");
+    assertThat(client.actions()).containsExactly(RUN);
+    assertThat(services.records).isEmpty();
+
+    services.isDiskFull = false;
+    services.hasOlderNode = false;
+    runSeconds(1);
+    client.isSilent = true;
+    services.restart();
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("a (does not respond)");
+  }
+
+  @Test
   void aClientThatHasLeftIsNotAwaited() {
     client(1, "a").isSilent = true;
     services.<Done>ask(r -> new SnapshotRequest.Leave(1, r, "")).orThrow();

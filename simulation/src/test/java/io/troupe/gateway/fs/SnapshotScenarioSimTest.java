@@ -58,6 +58,11 @@ final class SnapshotScenarioSimTest {
     new Scenario(ClusterSimSafetyRules.ALL).truncateBeforeTheTargetTakesOver();
   }
 
+  @Test
+  void aSnapshotNamesAWriterThatIsCutOffSinceTheMrcLostPower() throws IOException {
+    new Scenario(ClusterSimSafetyRules.ALL).missTheNewCoordinator();
+  }
+
   private static void requireRule(SnapshotSafetyRule rule, Consumer<Scenario> steps)
       throws IOException {
     steps.accept(new Scenario(ClusterSimSafetyRules.ALL));
@@ -112,6 +117,19 @@ final class SnapshotScenarioSimTest {
       await(snapshot);
 
       assertThat(readSnapshot(0, 100)).as("the data in the snapshot").containsOnly(isTaken ? 1 : 2);
+    }
+
+    void missTheNewCoordinator() {
+      long handle = create(javaClient).handle();
+      call(javaClient, fs -> fs.write(handle, 0, MemorySegment.ofArray(new byte[100]), false));
+      javaClient.link.cutUntil(events.nanos() + Duration.ofMinutes(1).toNanos());
+      cluster.mrc.losePower();
+      cluster.mrc.start();
+
+      assertThat(await(startSnapshot()).leftOut())
+          .singleElement()
+          .asString()
+          .endsWith("(does not respond)");
     }
 
     void dieWithAnUnreportedSize() {
