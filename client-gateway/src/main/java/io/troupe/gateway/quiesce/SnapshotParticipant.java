@@ -47,7 +47,7 @@ public final class SnapshotParticipant {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-  /** Outlasts a failover. Snapshots would name a client that has not left for an hour. */
+  /** Outlasts a failover, unless the whole client is closed first. */
   private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(30);
 
   /**

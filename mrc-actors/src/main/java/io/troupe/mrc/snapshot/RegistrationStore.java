@@ -3,6 +3,7 @@ package io.troupe.mrc.snapshot;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.mrc.snapshot.QuiesceTable.ClientId;
 import java.nio.ByteBuffer;
@@ -90,7 +91,10 @@ final class RegistrationStore {
   void remove(ClientId id, Consumer<Result<Done>> then) {
     Integer slot = slots.remove(id);
     if (slot == null) {
-      then.accept(Result.ok(Done.DONE));
+      then.accept(
+          isIdle() || !services.mayStoreRegistrations()
+              ? Result.ok(Done.DONE)
+              : Result.failed(Errno.EAGAIN, "an earlier deletion may not be committed yet"));
     } else {
       usedSlots.clear(slot);
       enqueue(slot, Optional.empty(), then);
