@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Result;
@@ -22,6 +23,7 @@ import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestConditionPoller;
 import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -187,6 +189,33 @@ final class KernelCoherenceTest {
         root, "dd if=/dev/zero of=f bs=4096 count=2 oflag=direct,append conv=notrunc");
 
     assertThat(attributes("f").sizeBytes()).isEqualTo(4 * 4096L);
+  }
+
+  @Test
+  void synchronousWritesAreSyncedBeforeTheyReturn() throws IOException {
+    try (OutputStream out = Files.newOutputStream(root.resolve("f"), DSYNC)) {
+      out.write(1);
+      assertThat(calls.calls("fdatasync")).isOne();
+    }
+    try (OutputStream out = Files.newOutputStream(root.resolve("f"), SYNC)) {
+      out.write(1);
+      assertThat(calls.calls("fsync")).isOne();
+    }
+    assertThat(calls.calls("writeThrough")).isZero();
+  }
+
+  @Test
+  void aSynchronousWriteFailsIfAnotherCallHasReportedItsLoss() throws IOException {
+    interception =
+        (method, arguments) ->
+            method.equals("writeLosses")
+                ? Optional.of(calls.calls("write") == 0 ? 0 : 1)
+                : Optional.empty();
+
+    try (OutputStream out = Files.newOutputStream(root.resolve("f"), DSYNC)) {
+      assertThatThrownBy(() -> out.write(1)).isInstanceOf(IOException.class);
+      out.write(2);
+    }
   }
 
   @Test

@@ -229,6 +229,11 @@ public interface InodeFileSystem {
     return 0;
   }
 
+  /** Grows whenever writes to the handle's file are lost. Any thread may call this. */
+  default int writeLosses(long handle) {
+    return 0;
+  }
+
   /** Whether this client holds acknowledged changes that it has yet to flush. Asks no server. */
   default CompletionStage<Boolean> hasUnflushedChanges() {
     return CompletableFuture.completedFuture(false);

@@ -31,6 +31,7 @@ import io.troupe.gateway.cache.CachedReads;
 import io.troupe.gateway.cache.ReadOnlyReplicas;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
+import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.io.HeldCapabilities;
@@ -599,6 +600,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> sync() {
     return gateway.ask(new GatewayRequest.SyncVolume());
+  }
+
+  @Override
+  public int writeLosses(long handle) {
+    OpenInode open = parts.files.ofHandle(handle);
+    return open == null ? 0 : open.losses();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.troupe.fuse.ops;
 
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -16,6 +17,22 @@ final class FuseHandleTable {
   private final Map<Long, Long> handles = new ConcurrentHashMap<>();
 
   private final Set<Long> direct = ConcurrentHashMap.newKeySet();
+
+  /**
+   * By handle and thread, the file's count of losses before an O_SYNC write that awaits its FSYNC.
+   */
+  private final Map<Long, Map<Integer, Integer>> lossesBeforeWrite = new ConcurrentHashMap<>();
+
+  void beginSyncedWrite(long handle, int thread, int losses) {
+    lossesBeforeWrite
+        .computeIfAbsent(handle, _ -> new ConcurrentHashMap<>())
+        .putIfAbsent(thread, losses);
+  }
+
+  /** Returns and forgets the count from {@link #beginSyncedWrite}. */
+  Optional<Integer> endSyncedWrite(long handle, int thread) {
+    return Optional.ofNullable(lossesBeforeWrite.get(handle)).map(all -> all.remove(thread));
+  }
 
   /** The handle has FOPEN_DIRECT_IO, or is inherited and may have it. */
   void markDirect(long handle) {
@@ -33,6 +50,7 @@ final class FuseHandleTable {
   /** Removes a handle, and returns whether it was open. */
   boolean released(long handle) {
     direct.remove(handle);
+    lossesBeforeWrite.remove(handle);
     return handles.remove(handle) != null;
   }
 

@@ -55,8 +55,17 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
     long handle = FuseWriteRequest.handle(m, r.body());
     long offset = FuseWriteRequest.offset(m, r.body());
     if (!FuseWriteRequest.appends(m, r.body())) {
+      // An O_SYNC write may be buffered: its thread's FSYNC follows, and sends data and sync
+      // together.
+      boolean syncs = FuseWriteRequest.syncsData(m, r.body());
+      boolean waitsForOsds =
+          FuseWriteRequest.hasDirectFlag(m, r.body())
+              || (syncs && (r.pid() == 0 || FuseWriteRequest.bypassesCache(m, r.body())));
+      if (syncs && !waitsForOsds) {
+        session.handles().beginSyncedWrite(handle, r.pid(), session.fs().writeLosses(handle));
+      }
       CompletionStage<Result<Integer>> written =
-          FuseWriteRequest.isSynchronous(m, r.body())
+          waitsForOsds
               ? session.fs().writeThrough(handle, offset, source, killsPrivileges)
               : session.fs().write(handle, offset, source, killsPrivileges);
       return written.thenApply(

@@ -74,11 +74,6 @@ public final class FuseWriteRequest {
     return (StructFieldAccess.u32(s, at + 32) & O_SYNC) != 0;
   }
 
-  /** Whether the file was opened with O_DIRECT, O_SYNC or O_DSYNC. */
-  public static boolean isSynchronous(MemorySegment s, long at) {
-    return (StructFieldAccess.u32(s, at + 32) & (O_DIRECT | O_DSYNC)) != 0;
-  }
-
   public static void writeReply(MemorySegment s, long at, int written) {
     StructFieldAccess.u32(s, at, written);
     StructFieldAccess.u32(s, at + 4, 0);
