@@ -222,25 +222,26 @@ final class BufferedWriteSender {
     return extents.isAfterLastWrite(time);
   }
 
-  /**
-   * Before an fsync: if one small write is all that its OSD has to sync, that write carries the
-   * sync.
-   */
+  /** Before an fsync: if little is unsynced, the last write carries the sync. */
   void attachSync() {
-    buffer
-        .tail()
-        .filter(tail -> buffer.oldest().equals(Optional.of(tail)))
-        .filter(
-            tail -> tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES && isHealthy() && !hasLostLease())
-        .filter(
-            tail ->
-                !content.hasUnsynced(
-                    BufferedWriteCoalescer.osdOf(content.target().xlocs(), tail.offset)))
-        .ifPresent(
-            tail -> {
-              tail.carriesSync = true;
-              content.syncAttached();
-            });
+    if (!hasTail() || !isHealthy() || hasLostLease()) {
+      return;
+    }
+    Extent tail = buffer.tail().orElseThrow();
+    OsdId osd = BufferedWriteCoalescer.osdOf(content.target().xlocs(), tail.offset);
+    tail.followsUnsynced = !buffer.oldest().equals(Optional.of(tail)) || content.hasUnsynced(osd);
+    if (tail.followsUnsynced) {
+      // The syncs of a new size and of other OSDs would follow this one instead of overlapping it.
+      tail.carriesSync =
+          content.isSizeReportable()
+              && !content.hasUnsyncedBesides(osd)
+              && content.hasCopiesOfUnsynced(osd)
+              && buffer.isAllFor(
+                  tail.window, MAX_SYNCED_WRITE_BYTES - content.uncommitted().bytes());
+    } else if (tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES) {
+      tail.carriesSync = true;
+      content.syncAttached();
+    }
   }
 
   // ---- small files
@@ -321,10 +322,11 @@ final class BufferedWriteSender {
     buffer
         .oldest()
         .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
+    if (cause.isPresent()) {
+      buffer.markLost(); // a successor that finds the smaller size must also find the error
+    }
     List<Extent> discarded = buffer.discard();
     if (cause.isPresent()) {
-      // A successor that finds the smaller size must also find the error.
-      discarded.forEach(extent -> extent.copy.entry().setState(WriteJournalEntry.State.LOST));
       writeBack.rolledBack(open);
       writeBack.content().mrc().invalidateOuterCache(inode);
     }
@@ -439,7 +441,10 @@ final class BufferedWriteSender {
     ObjectRequest plain = extents.request(extent, xlocs);
     ObjectRequest request =
         extent.carriesSync
-            ? new ObjectRequest.SyncedWrite(plain.target(), plain.extent(), content.mtimeForOsd())
+            ? new ObjectRequest.SyncedWrite(
+                plain.target(),
+                plain.extent(),
+                extent.followsUnsynced ? Optional.empty() : content.mtimeForOsd())
             : extent.usesReserve
                 ? new ObjectRequest.ReserveWrite(plain.target(), plain.extent())
                 : plain;
@@ -494,7 +499,8 @@ final class BufferedWriteSender {
     }
     backoff.succeeded();
     isRefusalLogged = false;
-    if (transfer.isSynced()) {
+    if (transfer.isSynced()
+        && (!extent.followsUnsynced || content.tryMarkSyncedBefore(osd, transfer))) {
       if (request instanceof ObjectRequest.SyncedWrite write) {
         write.mtime().ifPresent(t -> content.syncedAtOsd(request.truncateEpoch(), extent.end(), t));
       }

@@ -5,6 +5,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.gateway.succession.Succession;
@@ -20,7 +21,8 @@ import java.util.function.Supplier;
  * The client's state of an open file that the cluster may not have yet: the size and time of its
  * writes, and the OSDs that have not synced them. It has no futures, clock or I/O.
  *
- * <p>Confined to the gateway actor. Other threads read only the immutable {@link #published} state.
+ * <p>Confined to the gateway actor. Other threads read only the immutable {@link #published} state
+ * and {@link #losses()}.
  */
 public final class FileWriteState {
   private static final int SETUID_SETGID = 06000;
@@ -120,7 +122,7 @@ public final class FileWriteState {
   private int losses;
 
   /** Rebuilt when a component changes, so that reads and writes share one instance. */
-  private Target target;
+  private volatile Target target;
 
   private volatile PublishedFileState published;
 
@@ -655,6 +657,37 @@ public final class FileWriteState {
 
   boolean hasUnsynced(OsdId osd) {
     return unsynced.containsKey(osd);
+  }
+
+  boolean hasUnsyncedBesides(OsdId osd) {
+    return unsynced.size() > (hasUnsynced(osd) ? 1 : 0);
+  }
+
+  /** Whether the journal has all writes that the OSD has acknowledged and not synced. */
+  boolean hasCopiesOfUnsynced(OsdId osd) {
+    return logged.isEmpty()
+        && !uncommitted.lacksCopies(osd)
+        && unsynced.getOrDefault(osd, UnsyncedWriteSummary.UNACKNOWLEDGED).replayable();
+  }
+
+  /**
+   * Counts an OSD's unsynced writes as durable if it has applied them all before a synced write.
+   *
+   * @return false, with nothing changed, if the OSD still needs a sync
+   */
+  boolean tryMarkSyncedBefore(OsdId osd, ObjectIoResult write) {
+    if (writesInFlight > 0
+        || !hasCopiesOfUnsynced(osd)
+        || unsynced
+            .getOrDefault(osd, UnsyncedWriteSummary.UNACKNOWLEDGED)
+            .isMissedBy(write.incarnation())
+        || !uncommitted.allPrecede(osd, write)) {
+      return false;
+    }
+    uncommitted.synced(osd, uncommitted.lastNumber(), write.incarnation());
+    unsynced.remove(osd);
+    publish();
+    return true;
   }
 
   /** Whether a report would include the size of all writes so far. */

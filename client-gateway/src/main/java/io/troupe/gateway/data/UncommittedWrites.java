@@ -261,6 +261,16 @@ final class UncommittedWrites {
     evictedUpTo.computeIfPresent(osd, (o, number) -> number <= until ? null : number);
   }
 
+  /** Whether the OSD has lost none of the writes, and has applied them all before another. */
+  boolean allPrecede(OsdId osd, ObjectIoResult other) {
+    OsdWrites osdWrites = byOsd.get(osd);
+    return !lost.contains(osd)
+        && (osdWrites == null
+            || osdWrites.writes.stream()
+                .allMatch(
+                    w -> w.incarnation == other.incarnation() && w.applied < other.sequence()));
+  }
+
   /** Releases the writes up to that number, which have survived a restart of their OSD. */
   void survived(OsdId osd, long until) {
     removeIf(osd, w -> w.number <= until);

@@ -62,6 +62,11 @@ final class UnjournaledWriteTracker {
     groups.add(new Group(entry, log.get().add(entry), lastWrite));
   }
 
+  /** Whether no acknowledged write is missing from the journal. */
+  boolean isEmpty() {
+    return groups.isEmpty() && syncing.isEmpty();
+  }
+
   /** The sequence number of the last {@link #add}. */
   long lastWrite() {
     return lastWrite;

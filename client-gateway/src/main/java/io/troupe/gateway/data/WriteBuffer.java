@@ -1,5 +1,6 @@
 package io.troupe.gateway.data;
 
+import io.troupe.gateway.journal.WriteJournalEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -38,6 +39,9 @@ final class WriteBuffer {
 
     /** The next attempt asks the OSD for a sync. */
     boolean carriesSync;
+
+    /** Earlier writes may still be missing after that sync, so it cannot vouch for a file size. */
+    boolean followsUnsynced;
 
     /** A full OSD has refused the write after its file was closed. */
     boolean usesReserve;
@@ -90,6 +94,18 @@ final class WriteBuffer {
     return all.isEmpty();
   }
 
+  /** Whether all extents belong to one OSD's window, and total at most so many bytes. */
+  boolean isAllFor(OsdDirtyDataLimit window, long maxBytes) {
+    long bytes = 0;
+    for (Extent extent : all) {
+      bytes += extent.lengthBytes;
+      if (bytes > maxBytes || !extent.window.equals(window)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   boolean hasInFlight() {
     return !inFlight.isEmpty();
   }
@@ -101,6 +117,14 @@ final class WriteBuffer {
   /** Prevents the next process from sending the extents under their delegation lease. */
   void clearLeases() {
     all.forEach(extent -> extent.copy.entry().setLeaseNumber(0));
+  }
+
+  /**
+   * Keeps the next process from sending any extent, even one in flight, which would leave zeros in
+   * place of the earlier ones. The newest goes first, in case this process dies meanwhile.
+   */
+  void markLost() {
+    all.descendingSet().forEach(e -> e.copy.entry().setState(WriteJournalEntry.State.LOST));
   }
 
   Optional<Extent> tail() {

@@ -59,7 +59,7 @@ final class CacheSimTest {
     "FETCH_NAMED_VERSION, 1",
     "VERIFY_CACHED_BLOCKS, 1",
     "RELIST_AFTER_RECALL, 235",
-    "READ_OWN_WRITES_FROM_MASTER, 926"
+    "READ_OWN_WRITES_FROM_MASTER, 1799"
   })
   void detectsADisabledRule(CacheSafetyRule rule, int firstSeed) throws IOException {
     ClusterSimSafetyRules.assertDetected(rule.name(), firstSeed, CacheSimTest::run);

@@ -151,6 +151,21 @@ final class ClosedFileDataSimTest {
         .isInstanceOfAny(AssertionError.class, FsException.class);
   }
 
+  @Test
+  void anFsyncMakesTheDataOfADeadWriterDurable() throws IOException {
+    assertNeedsRule(
+        "SYNC_FOR_OTHERS",
+        SimMount.Kind.CLOSE_TO_OPEN,
+        run -> {
+          run.writeAndClose();
+          run.writer.losePower(1, () -> {});
+          OpenedFile file = run.open(run.other);
+          run.call(run.other, fs -> fs.fsync(file.handle())).orThrow();
+          run.losePowerAtOsds(0);
+          run.assertContent(bytes(LENGTH, 1));
+        });
+  }
+
   private static void survivesAFullDisk(Run run) {
     run.cluster.osds.forEach(SimOsd::fill);
     run.writeAndClose();

@@ -45,15 +45,15 @@ final class ClosedFileSimTest {
 
   @ParameterizedTest
   @CsvSource({
-    "DATA_BEFORE_NAME, 2",
-    "CLOSE_WAITS_IF_PUBLISHED, 650",
+    "DATA_BEFORE_NAME, 40",
+    "CLOSE_WAITS_IF_PUBLISHED, 1491",
     "KEEP_CLOSED_FILES, 27",
     "REPLAY_AFTER_EVICTION, 5",
     "CHECK_FOR_CONFLICTS, 31",
     "SET_CONFLICTS_ASIDE, 82",
     "DETECT_LOST_DATA, 129",
     "KEEP_UNTIL_DURABLE, 7",
-    "SYNC_BATCHES, 50",
+    "SYNC_BATCHES, 113",
     "SYNC_NAMESPACE_CHANGES, 10"
   })
   void detectsADisabledRule(String rule, int firstSeed) throws IOException {

@@ -10,6 +10,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
@@ -122,6 +123,29 @@ final class SizeMarkSimTest {
     assertThat(run.cluster.mrc.commits() - before).isLessThanOrEqualTo(3);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theLastOfSeveralWritesSyncsAllUnlessTheOsdHasRestarted(boolean restarts) throws IOException {
+    Run run = marked();
+    MemorySegment page = MemorySegment.ofArray(new byte[] {7});
+    run.call(run.writer, fs -> fs.write(run.handle, 0, page, false)).orThrow();
+    run.pass(Duration.ofMillis(200));
+    if (restarts) {
+      run.cluster.osds.forEach(SimOsd::losePower);
+    } else {
+      run.cluster.osds.forEach(osd -> osd.dropCommands(ReplicaCommand.Sync.class::isInstance));
+    }
+
+    run.call(run.writer, fs -> fs.write(run.handle, 2, page, false)).orThrow();
+    run.call(run.writer, fs -> fs.fdatasync(run.handle)).orThrow();
+
+    run.allLosePower(Duration.ZERO);
+    byte[] found = new byte[3];
+    long handle = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow().handle();
+    run.call(run.reader, fs -> fs.read(handle, 0, MemorySegment.ofArray(found))).orThrow();
+    assertThat(found).containsExactly(7, 1, 7);
+  }
+
   @Test
   void theSizeAndTimeOfTheLastFsyncSurviveABlackout() throws IOException {
     Run run = marked();
@@ -175,6 +199,28 @@ final class SizeMarkSimTest {
     run.pass(Duration.ofSeconds(10));
     assertThat(run.writer.isServing()).isTrue();
     assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
+  void aTakeoverDoesNotResendAWriteThatWasDiscardedInFlight() throws IOException {
+    Run run = new Run(MetadataDurability.INTERVAL);
+    run.writer.opened(run.handle, run.inode);
+    SimOsd first = run.cluster.osds.get(Math.floorMod(run.inode, ClusterSimScenario.OSDS));
+    first.fill();
+    int second = Math.floorMod(run.inode + 1, ClusterSimScenario.OSDS);
+    run.cluster.crashOsd(
+        second, SimOsd::kill, run.cluster.events.nanos() + Duration.ofSeconds(1).toNanos());
+    MemorySegment data = MemorySegment.ofArray(new byte[2 * ClusterSim.OBJECT_BYTES]);
+    run.call(run.writer, fs -> fs.write(run.handle, 0, data.fill((byte) 1), false)).orThrow();
+    run.pass(Duration.ofMillis(100));
+
+    run.writer.kill(1);
+
+    first.heal();
+    run.pass(Duration.ofSeconds(30));
+
+    assertThat(run.call(run.writer, fs -> fs.fsync(run.handle))).isInstanceOf(Result.Failed.class);
+    assertThat(run.lookup(run.reader, LOG).orThrow().sizeBytes()).isZero();
   }
 
   @Test

@@ -38,6 +38,7 @@ final class TakeoverSimTest {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
     run.pass(120); // during the MRC's grace period, a mount buffers no writes
     ScriptedClusterSim.File file = run.open(run.second);
+    run.pass(1); // the mount gets its lease
     file.store(1);
     run.pass(1);
     file.store(1); // the mount learns that no other client has the file open
@@ -62,6 +63,7 @@ final class TakeoverSimTest {
     ScriptedClusterSim run = new ScriptedClusterSim(1, true);
     run.pass(120);
     ScriptedClusterSim.File file = run.open(run.second);
+    run.pass(1); // the mount gets its lease
     file.store(1);
     run.pass(1);
     file.store(1);
