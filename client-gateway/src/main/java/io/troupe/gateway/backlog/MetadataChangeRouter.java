@@ -7,6 +7,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.then;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
@@ -20,6 +21,7 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.delegation.PredictedMetadataChange;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.succession.IdempotencyRecord;
@@ -321,6 +323,29 @@ public record MetadataChangeRouter(
         idempotency.blank(),
         (f, places) -> f.setAttributes(inode, change),
         r -> new VolumeCommand.SetAttributes(inode, change, r));
+  }
+
+  /** Sets an extended attribute. Only an access ACL that equals a mode can be buffered. */
+  public CompletionStage<Result<Done>> setXattr(
+      long inode, Name name, byte[] value, XattrMode mode) {
+    IdempotencyRecord idempotency = mrc.mailbox().memo();
+    Supplier<CompletionStage<Result<Done>>> atMrc =
+        () ->
+            mrc.once(
+                partition(inode),
+                idempotency,
+                r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
+    if (!name.equals(Acl.ACCESS)) {
+      return atMrc.get();
+    }
+    return change(
+        inode,
+        MetadataWriteBack.Kind.PLAIN,
+        idempotency,
+        (f, places) -> Acl.decode(value).flatMap(acl -> f.setAccessAcl(inode, acl)),
+        change -> Done.DONE,
+        same -> done(),
+        atMrc);
   }
 
   /** See {@link VolumeCommand.ReportSize}. */

@@ -370,8 +370,18 @@ public final class MetadataWriteBack {
         .orElseGet(AsyncResultCombinators::done);
   }
 
+  /**
+   * Flushes the queue of a directory's partition; completes with false if an fsync of the directory
+   * still needs a sync.
+   */
+  public CompletionStage<Result<Boolean>> flushDirectory(long inode) {
+    return map(
+        flushAndSync(PartitionId.numberOf(inode)),
+        isSynced -> isSynced || context.holder().isSynced(inode));
+  }
+
   /** See {@link MetadataWriteBackFlusher#flushAndSync}. */
-  public CompletionStage<Result<Boolean>> flushAndSync(int partition) {
+  private CompletionStage<Result<Boolean>> flushAndSync(int partition) {
     return flusher(partition)
         .map(MetadataWriteBackFlusher::flushAndSync)
         .orElseGet(() -> ok(false));

@@ -59,6 +59,9 @@ final class DelegatedMetadataCache {
    */
   private volatile long blindStamp;
 
+  /** When the last change ended that went straight to an MRC, which may not have synced it. */
+  private long unbufferedStamp;
+
   DelegatedMetadataCache(Set<DelegationClientSafetyRule> rules) {
     this.rules = rules;
     this.stamps = new CacheInvalidationStamps(rules);
@@ -266,6 +269,17 @@ final class DelegatedMetadataCache {
             .isPresent();
   }
 
+  boolean hasNoXattrs(long inode) {
+    return !stamps.isChanging(inode)
+        && table
+            .inode(inode)
+            .filter(
+                i ->
+                    i.hasOnlyInheritedXattrs
+                        && i.missingXattrs.containsAll(DelegatedMetadataTable.ACLS))
+            .isPresent();
+  }
+
   long soleWriterSince(long inode) {
     return table.inode(inode).map(i -> i.soleWriterSince).orElse(0L);
   }
@@ -335,6 +349,7 @@ final class DelegatedMetadataCache {
     change.entries.forEach(e -> table.insertOwnChange(e.directory(), e.name(), e.inode()));
     for (Attributes a : change.inodes) {
       putAttributes(a, stamp);
+      table.insert(a.inode()).bufferedStamp = stamp;
       if (a.nlink() == 0) {
         table.insert(a.inode()).attributes = null; // only the MRC knows whether it still exists
       }
@@ -358,6 +373,16 @@ final class DelegatedMetadataCache {
     inode.isComplete = a.isDirectory();
     inode.listing = a.isDirectory() ? CachedDirectoryListing.ofNewDirectory(stamp, parent) : null;
     return inode;
+  }
+
+  /** See {@link DelegationClient#isSynced}. */
+  boolean isSynced(long inode) {
+    return attributes(inode).isPresent()
+        && !isDeferred(inode)
+        && table
+            .inode(inode)
+            .filter(i -> i.isClaimed && i.stamp == i.bufferedStamp && i.stamp > unbufferedStamp)
+            .isPresent();
   }
 
   boolean isDeferred(long cacheKey) {
@@ -571,6 +596,7 @@ final class DelegatedMetadataCache {
   void endChange(InFlightMetadataChange change, Result<?> reply, boolean isFirst) {
     List<Long> cacheKeys = change.subjects();
     endingKeys = cacheKeys;
+    unbufferedStamp = stamps.next();
     if (!change.isReport()) {
       cacheKeys.forEach(stamps::endChange);
     }

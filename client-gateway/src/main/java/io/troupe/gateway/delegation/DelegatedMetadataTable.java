@@ -44,6 +44,9 @@ final class DelegatedMetadataTable {
     /** This client has an exclusive delegation, and may buffer changes of the inode. */
     boolean isClaimed;
 
+    /** The stamp of the last buffered change of the inode, or 0. */
+    long bufferedStamp;
+
     /** Whether the inode is a directory whose names are all cached. */
     boolean isComplete;
 

@@ -184,6 +184,11 @@ public final class DelegationClient implements Delegations {
     return cache.lacksXattr(inode, xattr, isInherited) && remainingNanos(inode) > 0;
   }
 
+  /** Whether an inode is known to have no extended attribute at all. */
+  public boolean hasNoXattrs(long inode) {
+    return cache.hasNoXattrs(inode) && remainingNanos(inode) > 0;
+  }
+
   /**
    * Whether this client is the sole writer, so that the MRC asks it for the size before serving
    * others.
@@ -374,6 +379,14 @@ public final class DelegationClient implements Delegations {
   /** Makes the kernel drop the pages and attributes of a file whose writes are lost. */
   public void invalidateOuterCache(long inode) {
     leases.ifPresent(renewer -> renewer.invalidateOuterCache(inode));
+  }
+
+  /**
+   * Whether a batch of buffered changes, which the MRC always syncs, had the inode's last change,
+   * and followed all of this client's unbuffered changes.
+   */
+  public boolean isSynced(long inode) {
+    return cache.isSynced(inode) && remainingNanos(inode) > 0;
   }
 
   /** Whether the cache key has an unflushed change. */

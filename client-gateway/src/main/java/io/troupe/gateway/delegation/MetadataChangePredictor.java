@@ -1,8 +1,10 @@
 package io.troupe.gateway.delegation;
 
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
@@ -27,6 +29,8 @@ import java.util.function.Supplier;
  * left to the MRC. It changes no state; no I/O, no clock.
  */
 public final class MetadataChangePredictor {
+  private static final int SET_ID_BITS = 06000;
+
   /** The number and data placement for a new inode. */
   public record Place(long inode, ReplicaLocationList xlocs) {}
 
@@ -267,6 +271,17 @@ public final class MetadataChangePredictor {
                     List.of(AttributeUpdateRules.afterSetAttributes(a, change, now)),
                     List.of(),
                     Optional.empty()));
+  }
+
+  /** Plans to set an access ACL that only changes the mode, as {@code cp -a} does for each file. */
+  public Optional<PredictedMetadataChange> setAccessAcl(long inode, Acl acl) {
+    return ifClaimed(inode)
+        .filter(_ -> cache.lacksXattr(inode, Acl.ACCESS, true))
+        // A whole mode could restore privileges that an unreported write has cleared.
+        .filter(a -> a.isDirectory() || (a.isRegular() && (a.mode() & SET_ID_BITS) == 0))
+        .map(a -> acl.deriveMode(a.mode() & FileType.PERMISSION_MASK))
+        .filter(derived -> derived.acl().isEmpty())
+        .flatMap(derived -> setAttributes(inode, AttributeChange.NONE.withMode(derived.mode())));
   }
 
   /**

@@ -46,7 +46,7 @@ record FsyncOperations(
 
   CompletionStage<Result<Done>> syncDirectory(long inode) {
     PartitionId partition = PartitionId.ofInode(volume, inode);
-    var flushed = metadataWriteBack.flushAndSync(partition.number());
+    var flushed = metadataWriteBack.flushDirectory(inode);
     return then(flushed, isSynced -> isSynced ? done() : mrc.sync(partition))
         .thenApply(
             r ->

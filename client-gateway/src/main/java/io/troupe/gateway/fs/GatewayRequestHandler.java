@@ -137,7 +137,8 @@ record GatewayRequestHandler(
           router.change(c.inode(), change(() -> parts.attributes.set(c.inode(), c.change(), memo)));
       case GatewayRequest.SetXattr c ->
           router.change(
-              c.inode(), change(() -> parts.xattrs.set(c.inode(), c.name(), c.value(), c.mode())));
+              c.inode(),
+              change(() -> parts.changes.setXattr(c.inode(), c.name(), c.value(), c.mode())));
       case GatewayRequest.RemoveXattr c ->
           router.change(c.inode(), change(() -> parts.xattrs.remove(c.inode(), c.name())));
       case GatewayRequest.Truncate c ->

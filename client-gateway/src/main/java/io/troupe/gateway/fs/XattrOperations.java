@@ -1,25 +1,24 @@
 package io.troupe.gateway.fs;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.apache.pekko.actor.typed.ActorRef;
 
-/** Implements the operations of {@link InodeFileSystem} on extended attributes. */
+/** Reads and removes extended attributes. */
 record XattrOperations(
     VolumeId volume, MetadataRpcClient mrc, DelegationClient holder, CachingMetadataReader reads) {
 
@@ -30,20 +29,19 @@ record XattrOperations(
   }
 
   CompletionStage<Result<List<Name>>> list(long inode) {
-    return reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r));
-  }
-
-  CompletionStage<Result<Done>> set(long inode, Name name, byte[] value, XattrMode mode) {
-    return once(inode, r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
+    return holder.hasNoXattrs(inode)
+        ? ok(List.of())
+        : reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r));
   }
 
   CompletionStage<Result<Done>> remove(long inode, Name name) {
-    return once(inode, r -> new VolumeCommand.RemoveXattr(inode, name, r));
-  }
-
-  private <T> CompletionStage<Result<T>> once(
-      long inode, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
-    return mrc.once(PartitionId.ofInode(volume, inode), mrc.mailbox().memo(), command);
+    if (Acl.isAclXattr(name) && holder.isClaimed(inode) && holder.misses(inode, name, true)) {
+      return ok(Done.DONE); // the MRC would change nothing either
+    }
+    return mrc.once(
+        PartitionId.ofInode(volume, inode),
+        mrc.mailbox().memo(),
+        r -> new VolumeCommand.RemoveXattr(inode, name, r));
   }
 
   /** ACLs are the only extended attributes that MRCs interpret. */

@@ -7,6 +7,7 @@ import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
@@ -27,6 +28,7 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.MemoryJournalStore;
@@ -531,7 +533,57 @@ final class SmallFileRequestCountTest {
   }
 
   @Test
-  void anFsyncFlushesTheBacklogAndTheSizeInOneRequest() {
+  void anAclThatEqualsAModeKeepsWriteBack() {
+    beginWriteBack();
+    long copy =
+        done(reader.fs.makeDirectory(directory, Name.of("copy"), 02700, Caller.ROOT)).inode();
+    reader.requests.clear();
+
+    done(reader.fs.setXattr(copy, Acl.ACCESS, Acl.ofMode(0751).encode(), XattrMode.SET));
+    done(reader.fs.removeXattr(copy, Acl.DEFAULT));
+    assertThat(done(reader.fs.listXattrs(copy))).isEmpty();
+
+    assertThat(reader.requests).isEmpty();
+    assertThat(done(other.fs.lookup(directory, Name.of("copy"))).mode() & 07777).isEqualTo(02751);
+  }
+
+  @Test
+  void anAclThatEqualsAModeReplacesAStoredAcl() {
+    beginWriteBack();
+    long file = done(reader.fs.lookup(directory, Name.of("first19"))).inode();
+    List<Acl.Entry> withMask = new ArrayList<>(Acl.ofMode(0660).entries());
+    withMask.add(2, new Acl.Entry(0x10, 4, 0));
+    done(reader.fs.setXattr(file, Acl.ACCESS, new Acl(withMask).encode(), XattrMode.SET));
+    done(reader.fs.link(file, directory, Name.of("claims it again")));
+    assertThat(done(reader.fs.listXattrs(file))).containsExactly(Acl.ACCESS);
+
+    done(reader.fs.setXattr(file, Acl.ACCESS, Acl.ofMode(0600).encode(), XattrMode.SET));
+
+    assertThat(done(other.fs.listXattrs(file))).isEmpty();
+    assertThat(done(other.fs.getAttributes(file)).mode() & 07777).isEqualTo(0600);
+  }
+
+  @Test
+  void anFsyncOfADirectoryAsksTheMrcOnlyAfterAnUnbufferedChange() {
+    beginWriteBack();
+    long file = done(reader.fs.lookup(directory, Name.of("first19"))).inode();
+    reader.requests.clear();
+    done(reader.fs.fsyncDirectory(directory));
+    assertThat(reader.requests).isEmpty();
+
+    done(reader.fs.setXattr(file, Name.of("user.a"), new byte[1], XattrMode.SET));
+    done(reader.fs.fsyncDirectory(directory));
+    assertThat(reader.count(VolumeCommand.Sync.class)).isOne();
+
+    done(reader.fs.unlink(directory, Name.of("first18")));
+    done(other.fs.makeDirectory(directory, Name.of("foreign"), 0755, Caller.ROOT));
+    done(reader.fs.getAttributes(directory));
+    reader.requests.clear();
+    done(reader.fs.fsyncDirectory(directory));
+    assertThat(reader.count(VolumeCommand.Sync.class)).isOne();
+  }
+
+  private void beginWriteBack() {
     reader.fs.keepBacklogsIn(new InMemoryBacklogStore(4096), true);
     reader.fs.keepWritesIn(new MemoryJournalStore(), true);
     list();
@@ -539,6 +591,11 @@ final class SmallFileRequestCountTest {
       create(reader, "first" + i);
     }
     advanceTime(Duration.ofMillis(500));
+  }
+
+  @Test
+  void anFsyncFlushesTheBacklogAndTheSizeInOneRequest() {
+    beginWriteBack();
     OpenedFile file =
         done(reader.fs.create(directory, Name.of("journal"), 0644, Caller.ROOT, true, false));
     write(reader, file.handle(), 1);
