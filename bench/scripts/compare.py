@@ -9,6 +9,7 @@ A SYSTEM is one of:
 Name a system twice to see the noise. Exit status 1 means that a system or a step has failed.
 """
 import argparse
+import contextlib
 import json
 import os
 import shutil
@@ -190,18 +191,26 @@ def compare(options, scratch):
     return 0
 
 
-def main():
-    options = parse_arguments()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    scratch = Path(tempfile.mkdtemp(prefix="troupe-compare.", dir=options.dir)).resolve()
+@contextlib.contextmanager
+def scratch_directory(parent):
+    """Yields a new directory that all users can enter, and removes it unless a mount is left in it."""
+    scratch = Path(tempfile.mkdtemp(prefix="troupe-compare.", dir=parent)).resolve()
     scratch.chmod(0o755)
     try:
-        return compare(options, scratch)
-    except KeyboardInterrupt:
-        return 130
+        yield scratch
     finally:
         if not os.path.ismount(scratch / "mount"):
             shutil.rmtree(scratch, ignore_errors=True)
+
+
+def main():
+    options = parse_arguments()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with scratch_directory(options.dir) as scratch:
+        try:
+            return compare(options, scratch)
+        except KeyboardInterrupt:
+            return 130
 
 
 if __name__ == "__main__":

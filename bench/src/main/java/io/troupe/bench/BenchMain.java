@@ -33,6 +33,7 @@ import picocli.CommandLine.Command;
     // bin/bench runs these from bench/scripts.
     footer = {
       "  compare    Compares Troupe with other file systems, or two builds of Troupe.",
+      "  everyday   Measures cp -a, mv and truncates against their plain counterparts.",
       "  striping   Measures how much faster one program gets with more OSDs.",
       "  floors     Runs the benchmarks in bench/floors.tsv, and checks their floors."
     },

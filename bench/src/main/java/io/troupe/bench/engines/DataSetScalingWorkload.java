@@ -8,6 +8,7 @@ import java.util.SplittableRandom;
 final class DataSetScalingWorkload implements EngineWorkload {
   private static final long JOURNAL = 1L << 40;
   private static final int BATCH = 10;
+  private static final int RECORDS_PER_WARM_UP_GET = 100;
 
   static final String GET = "get";
   static final String SCAN = "scan, an entry";
@@ -19,6 +20,11 @@ final class DataSetScalingWorkload implements EngineWorkload {
     JournalEventGenerator journal = new JournalEventGenerator();
     try (BenchKeyValueStore engine = setup.open()) {
       engine.awaitIdle();
+      // By count, because an engine may load each part of its indices and filters at the first use.
+      SplittableRandom random = new SplittableRandom(1);
+      for (long left = data.records / RECORDS_PER_WARM_UP_GET; left > 0; left--) {
+        get(engine, data, random);
+      }
       measure(setup, measurements, GET, (t, end) -> gets(engine, data, end));
       measure(setup, measurements, SCAN, (t, end) -> scans(engine, data, end));
       measure(setup, measurements, APPEND, (t, end) -> appends(engine, journal, end));
@@ -43,13 +49,18 @@ final class DataSetScalingWorkload implements EngineWorkload {
     SplittableRandom random = new SplittableRandom(deadline);
     long done = 0;
     for (; System.nanoTime() < deadline; done++) {
-      long number = random.nextLong(data.records);
-      byte[] value = engine.get(data.key(number));
-      DataMismatchException.throwUnless(
-          value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
-          "a written record is missing from the store");
+      get(engine, data, random);
     }
     return done;
+  }
+
+  private static void get(BenchKeyValueStore engine, BenchDataSet data, SplittableRandom random)
+      throws Exception {
+    long number = random.nextLong(data.records);
+    byte[] value = engine.get(data.key(number));
+    DataMismatchException.throwUnless(
+        value != null && KeyValueGenerator.sum(value) == KeyValueGenerator.sumOf(number),
+        "a written record is missing from the store");
   }
 
   private static long scans(BenchKeyValueStore engine, BenchDataSet data, long deadline)
