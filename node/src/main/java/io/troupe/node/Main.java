@@ -3,6 +3,7 @@ package io.troupe.node;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.node.cli.TroupeCommand;
+import io.troupe.node.runtime.HeapTrimmer;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -32,6 +33,7 @@ public final class Main {
     Logger log = LoggerFactory.getLogger(Main.class);
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, reason) -> onUncaughtException(log, thread, reason));
+    HeapTrimmer.startIfEnabled();
     System.exit(TroupeCommand.run(args));
   }
 

@@ -28,6 +28,9 @@ final class AeronOsdLink implements OsdLink {
   /** The same after the OSD's process has exited. Its restart takes longer than this. */
   private static final long CLOSED_PORT_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** Enlarged streams hold up to 96 MiB at each end, and grow again within a second. */
+  private static final long SHRINK_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final long client;
@@ -67,7 +70,9 @@ final class AeronOsdLink implements OsdLink {
     this.lane = lane;
     this.unreachable = unreachable;
     this.portProbe = new ClosedPortProbe(osd.udp(), lane.blocking());
-    this.sizePolicy = new StreamSizePolicy(lane.settings().keepIdle().toNanos(), tickedNanos);
+    this.sizePolicy =
+        new StreamSizePolicy(
+            Math.min(SHRINK_AFTER_NANOS, lane.settings().keepIdle().toNanos()), tickedNanos);
     this.isResizable = MediaDriverDirectories.isResizable(osd.driverDirectory());
     this.streams = new ClientStreamPair(client, numbers.getAsLong(), osd, lane);
     this.protocol = streams.protocol();

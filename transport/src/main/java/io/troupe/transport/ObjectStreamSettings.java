@@ -19,7 +19,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param connectTimeout requests to an OSD that was not reached within this time fail
  * @param sendTimeout a peer that accepts nothing for this long is considered dead
  * @param keepIdle a connection is closed after this idle time. Enlarged streams shrink after the
- *     same time without bulk traffic
+ *     same time without bulk traffic, at most 10 s
  * @param maxPeers the maximum number of clients of an OSD
  * @param memoryBytes an OSD's payload memory for all its clients
  * @param mtuBytes the size of datagrams to other hosts

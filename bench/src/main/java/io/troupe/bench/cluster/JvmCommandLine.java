@@ -23,6 +23,11 @@ final class JvmCommandLine {
           "-XX:MaxTenuringThreshold=1",
           "-XX:+PerfDisableSharedMem",
           "-XX:MetaspaceSize=128m",
+          "-Xms96m",
+          "-XX:MinHeapFreeRatio=10",
+          "-XX:MaxHeapFreeRatio=20",
+          "-XX:-ShrinkHeapInSteps",
+          "-Dio.troupe.trim-heap=true",
           "-Xmx512m");
 
   /** Disables the optimizing compiler and eager compilation, which pay off only after minutes. */
@@ -61,8 +66,8 @@ final class JvmCommandLine {
               "-XX:ArchiveRelocationMode=0",
               "-XX:Tier0ProfileDelayFactor=1",
               "-XX:Tier2ProfileDelayFactor=1",
-              "-XX:Tier0InvokeNotifyFreqLog=4",
-              "-XX:Tier2InvokeNotifyFreqLog=8",
+              "-XX:Tier2InvokeNotifyFreqLog=14",
+              "-XX:Tier2BackedgeNotifyFreqLog=17",
               "-jar",
               jar.get().toString()));
     } else {

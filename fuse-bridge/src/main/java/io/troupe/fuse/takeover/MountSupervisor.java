@@ -1,9 +1,11 @@
 package io.troupe.fuse.takeover;
 
+import io.troupe.actors.time.Deadline;
 import io.troupe.fuse.libc.MemfdFile;
 import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountNamespacePin;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +39,9 @@ public final class MountSupervisor implements AutoCloseable {
   static final String VARIABLE = "TROUPE_KEEPER";
 
   private static final long CHECK_SECONDS = 2;
+
+  /** The start of a JVM would take a core from a new mount's first work. */
+  private static final Duration FIRST_SPARE_DELAY = Duration.ofSeconds(30);
 
   // The shell polls because a background timer would keep the mount's descriptors open.
   static final String SCRIPT =
@@ -132,13 +137,18 @@ public final class MountSupervisor implements AutoCloseable {
   public static MountSupervisor start(
       HandoverFileDescriptors handoverDescriptors, MountRestartCommandLine mountRestartCommand)
       throws IOException {
-    previous().ifPresent(ProcessHandle::destroyForcibly);
+    Optional<ProcessHandle> previous = previous();
+    previous.ifPresent(ProcessHandle::destroyForcibly);
+    Deadline spareDue = Deadline.after(previous.isPresent() ? Duration.ZERO : FIRST_SPARE_DELAY);
     MountSupervisor supervisor =
         new MountSupervisor(
             handoverDescriptors.state().mount(),
             handoverDescriptors.descriptors(),
             mountRestartCommand);
-    Thread.ofPlatform().daemon().name("fuse-keeper-check").start(supervisor::keepAlive);
+    Thread.ofPlatform()
+        .daemon()
+        .name("fuse-keeper-check")
+        .start(() -> supervisor.keepAlive(spareDue));
     return supervisor;
   }
 
@@ -179,13 +189,15 @@ public final class MountSupervisor implements AutoCloseable {
     return all;
   }
 
-  private void keepAlive() {
+  private void keepAlive(Deadline spareDue) {
     try {
       boolean wasDead = false;
       while (!closed.await(CHECK_SECONDS, TimeUnit.SECONDS)) {
         // The delay lets an operator kill both processes, one after the other.
         wasDead = isShellDead() && !(wasDead && restartShell());
-        keepSpare();
+        if (spareDue.hasExpired()) {
+          keepSpare();
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -423,6 +423,8 @@ final class LauncherTest {
     "16, 4, max, 12, bin/troupe node --roles osd, -Xmx383m -XX:MaxDirectMemorySize=383m",
     "256, 64, 1073741824, 0, bin/troupe mount, -XX:+UseSerialGC -Dio.troupe.scale-mib=256",
     "256, 64, max, 0, TROUPE_HEAP=512m bin/troupe node, -XX:+UseSerialGC -Xmx512m",
+    "24, 2, max, 0, bin/troupe mount, -XX:MaxDirectMemorySize=1024m -Xms96m",
+    "24, 2, max, 0, TROUPE_HEAP=64m bin/troupe mount, =1024m -XX:+ExitOnOutOfMemoryError",
     "24, 2, max, 0, TROUPE_MEMORY=4g bin/troupe node, -Xmx1920m"
   })
   void sizesTheJvmForItsShareOfTheMachine(
