@@ -41,7 +41,7 @@ def own_directory(path: Path) -> Path:
 
 
 def measure_round(mount: Path, local: Path) -> dict[str, float]:
-    """Returns the seconds of each step, including the sync of what it has left in buffers."""
+    """Returns the seconds of each step, including a sync of the mount point."""
     run(local, "cp", "-a", "src", "moved")
     steps: dict[str, list[str | Path]] = {
         "cp -r": ["cp", "-r", local / "src", "tree"],

@@ -223,7 +223,7 @@ final class BufferedWriteSender {
   }
 
   /** Before an fsync: if little is unsynced, the last write carries the sync. */
-  void attachSync() {
+  void attachSync(FlushDurabilityLevel level) {
     if (!hasTail() || !isHealthy() || hasLostLease()) {
       return;
     }
@@ -231,9 +231,10 @@ final class BufferedWriteSender {
     OsdId osd = BufferedWriteCoalescer.osdOf(content.target().xlocs(), tail.offset);
     tail.followsUnsynced = !buffer.oldest().equals(Optional.of(tail)) || content.hasUnsynced(osd);
     if (tail.followsUnsynced) {
-      // The syncs of a new size and of other OSDs would follow this one instead of overlapping it.
+      // The syncs of the MRC and of other OSDs would follow this one instead of overlapping it.
       tail.carriesSync =
           content.isSizeReportable()
+              && (level == FlushDurabilityLevel.DATASYNC || content.mtimeForOsd().isEmpty())
               && !content.hasUnsyncedBesides(osd)
               && content.hasCopiesOfUnsynced(osd)
               && buffer.isAllFor(
@@ -323,13 +324,14 @@ final class BufferedWriteSender {
         .oldest()
         .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
     if (cause.isPresent()) {
-      buffer.markLost(); // a successor that finds the smaller size must also find the error
+      // A successor must find the error before the smaller size, and that before the missing
+      // writes.
+      content.recordLoss();
+      writeBack.rolledBack(open);
+      buffer.markLost();
     }
     List<Extent> discarded = buffer.discard();
-    if (cause.isPresent()) {
-      writeBack.rolledBack(open);
-      writeBack.content().mrc().invalidateOuterCache(inode);
-    }
+    cause.ifPresent(_ -> writeBack.content().mrc().invalidateOuterCache(inode));
     for (Extent extent : discarded) {
       extents.release(extent);
       cause.ifPresentOrElse(

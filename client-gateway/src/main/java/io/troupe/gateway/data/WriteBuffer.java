@@ -124,6 +124,9 @@ final class WriteBuffer {
    * place of the earlier ones. The newest goes first, in case this process dies meanwhile.
    */
   void markLost() {
+    for (Extent e : all) { // no remaining entry may record the size after a lost one
+      e.copy.entry().setLatest(Math.max(e.sizeBeforeBytes, e.end()), e.copy.entry().mtime());
+    }
     all.descendingSet().forEach(e -> e.copy.entry().setState(WriteJournalEntry.State.LOST));
   }
 

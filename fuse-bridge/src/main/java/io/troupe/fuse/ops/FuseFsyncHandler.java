@@ -30,7 +30,7 @@ final class FuseFsyncHandler implements FuseOpcodeHandler {
         FuseReplyWriter.DONE);
   }
 
-  /** A handle reports a loss once, but the O_SYNC write of each of its threads has to fail. */
+  /** An O_SYNC write has to fail even if another thread's call has reported its loss. */
   private CompletionStage<Result<Done>> failIfLost(
       CompletionStage<Result<Done>> synced, long handle, int lossesBefore) {
     return AsyncResultCombinators.then(

@@ -18,20 +18,22 @@ final class FuseHandleTable {
 
   private final Set<Long> direct = ConcurrentHashMap.newKeySet();
 
-  /**
-   * By handle and thread, the file's count of losses before an O_SYNC write that awaits its FSYNC.
-   */
-  private final Map<Long, Map<Integer, Integer>> lossesBeforeWrite = new ConcurrentHashMap<>();
+  /** A buffered O_SYNC write that awaits its FSYNC, with the file's count of losses before it. */
+  private record SyncedWrite(int thread, int losses) {}
 
-  void beginSyncedWrite(long handle, int thread, int losses) {
-    lossesBeforeWrite
-        .computeIfAbsent(handle, _ -> new ConcurrentHashMap<>())
-        .putIfAbsent(thread, losses);
+  private final Map<Long, SyncedWrite> syncedWrites = new ConcurrentHashMap<>();
+
+  /** Returns false if the handle has such a write already. A handle reports a loss only once. */
+  boolean beginSyncedWrite(long handle, int thread, int losses) {
+    return syncedWrites.putIfAbsent(handle, new SyncedWrite(thread, losses)) == null;
   }
 
-  /** Returns and forgets the count from {@link #beginSyncedWrite}. */
+  /** Returns and forgets the count from the thread's {@link #beginSyncedWrite}. */
   Optional<Integer> endSyncedWrite(long handle, int thread) {
-    return Optional.ofNullable(lossesBeforeWrite.get(handle)).map(all -> all.remove(thread));
+    Optional<SyncedWrite> own =
+        Optional.ofNullable(syncedWrites.get(handle)).filter(w -> w.thread() == thread);
+    own.ifPresent(w -> syncedWrites.remove(handle, w));
+    return own.map(SyncedWrite::losses);
   }
 
   /** The handle has FOPEN_DIRECT_IO, or is inherited and may have it. */
@@ -50,7 +52,7 @@ final class FuseHandleTable {
   /** Removes a handle, and returns whether it was open. */
   boolean released(long handle) {
     direct.remove(handle);
-    lossesBeforeWrite.remove(handle);
+    syncedWrites.remove(handle);
     return handles.remove(handle) != null;
   }
 

@@ -55,21 +55,10 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
     long handle = FuseWriteRequest.handle(m, r.body());
     long offset = FuseWriteRequest.offset(m, r.body());
     if (!FuseWriteRequest.appends(m, r.body())) {
-      // An O_SYNC write may be buffered: its thread's FSYNC follows, and sends data and sync
-      // together.
-      boolean syncs = FuseWriteRequest.syncsData(m, r.body());
-      boolean waitsForOsds =
-          FuseWriteRequest.hasDirectFlag(m, r.body())
-              || (syncs && (r.pid() == 0 || FuseWriteRequest.bypassesCache(m, r.body())));
-      if (syncs && !waitsForOsds) {
-        session.handles().beginSyncedWrite(handle, r.pid(), session.fs().writeLosses(handle));
-      }
-      CompletionStage<Result<Integer>> written =
-          waitsForOsds
-              ? session.fs().writeThrough(handle, offset, source, killsPrivileges)
-              : session.fs().write(handle, offset, source, killsPrivileges);
-      return written.thenApply(
-          result -> result instanceof Result.Failed<Integer> f ? f.<Long>as() : Result.ok(offset));
+      return writeAtOffset(r, source, killsPrivileges)
+          .thenApply(
+              result ->
+                  result instanceof Result.Failed<Integer> f ? f.<Long>as() : Result.ok(offset));
     }
     Supplier<CompletionStage<Result<Long>>> append =
         () -> idempotency.during(() -> session.fs().append(handle, source, killsPrivileges));
@@ -79,6 +68,36 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
     return AsyncResultCombinators.then(
         IdempotencyRecord.NONE.during(() -> session.fs().getAttributes(r.nodeId())),
         file -> session.appends().inOrder(handle, file, offset, (int) source.byteSize(), append));
+  }
+
+  /**
+   * An O_SYNC write may be buffered: its thread's FSYNC follows, and sends data and sync together.
+   */
+  private CompletionStage<Result<Integer>> writeAtOffset(
+      FuseRequest r, MemorySegment source, boolean killsPrivileges) {
+    MemorySegment m = r.memory();
+    long handle = FuseWriteRequest.handle(m, r.body());
+    long offset = FuseWriteRequest.offset(m, r.body());
+    int thread = r.pid();
+    boolean isDirect = FuseWriteRequest.hasDirectFlag(m, r.body());
+    if (!isDirect && !FuseWriteRequest.syncsData(m, r.body())) {
+      return session.fs().write(handle, offset, source, killsPrivileges);
+    }
+    if (isDirect
+        || thread == 0
+        || FuseWriteRequest.bypassesCache(m, r.body())
+        || !session.handles().beginSyncedWrite(handle, thread, session.fs().writeLosses(handle))) {
+      return session.fs().writeThrough(handle, offset, source, killsPrivileges);
+    }
+    return session
+        .fs()
+        .write(handle, offset, source, killsPrivileges)
+        .whenComplete(
+            (result, failure) -> {
+              if (!(result instanceof Result.Ok<Integer>)) { // no FSYNC need follow
+                var unused = session.handles().endSyncedWrite(handle, thread);
+              }
+            });
   }
 
   private static boolean clearsSetGid(FuseRequest r, Attributes a) {

@@ -33,7 +33,6 @@ final class HeapTrimmerTest {
 
   @Test
   void sparesALargeHeapUntilItHasShrunkByItself() {
-
     observe(500, 500, 900, 900, 100, 200, 200);
 
     assertThat(collectedAtMib).containsExactly(200L);

@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -213,6 +214,10 @@ final class SizeMarkSimTest {
     MemorySegment data = MemorySegment.ofArray(new byte[2 * ClusterSim.OBJECT_BYTES]);
     run.call(run.writer, fs -> fs.write(run.handle, 0, data.fill((byte) 1), false)).orThrow();
     run.pass(Duration.ofMillis(100));
+    assertThat(
+            run.call(run.writer, fs -> AsyncResultCombinators.ok(fs.writeLosses(run.handle)))
+                .orThrow())
+        .isPositive();
 
     run.writer.kill(1);
 
