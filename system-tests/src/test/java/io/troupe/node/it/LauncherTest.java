@@ -411,7 +411,7 @@ final class LauncherTest {
     for n in example $(seq %d); do touch nodes/$n.node; done
     """
             .formatted(gib << 20, limit, cores, nodes));
-    return "env -u TROUPE_HEAP -u TROUPE_JAVA_OPTS PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" TROUPE_SYSROOT=. TROUPE_NODE_DIR=nodes ";
+    return "env -u TROUPE_HEAP -u TROUPE_JAVA_OPTS -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" TROUPE_SYSROOT=. TROUPE_NODE_DIR=nodes ";
   }
 
   @ParameterizedTest
