@@ -206,4 +206,8 @@ public record Attributes(
   public boolean isRegular() {
     return type() == FileType.REGULAR;
   }
+
+  public boolean isSetUidOrSetGid() {
+    return (mode & 06000) != 0;
+  }
 }

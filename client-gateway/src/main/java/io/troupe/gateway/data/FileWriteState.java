@@ -25,7 +25,6 @@ import java.util.function.Supplier;
  * and {@link #losses()}.
  */
 public final class FileWriteState {
-  private static final int SETUID_SETGID = 06000;
 
   /** The largest plausible skew between synchronized clocks. */
   private static final int MAX_DRIFT_SECONDS = 10;
@@ -149,7 +148,7 @@ public final class FileWriteState {
     this.mtime = d.attributes().mtime();
     this.changedAt = d.attributes().ctime();
     this.lastSeenCtime = changedAt;
-    this.privileged = isPrivileged(d.attributes());
+    this.privileged = d.attributes().isSetUidOrSetGid();
     this.target = newTarget();
     this.published = currentState();
   }
@@ -173,10 +172,6 @@ public final class FileWriteState {
   /** Ends every method that can change the {@link #currentState}. */
   private void publish() {
     published = currentState();
-  }
-
-  private static boolean isPrivileged(Attributes a) {
-    return (a.mode() & SETUID_SETGID) != 0;
   }
 
   private static long readLimitOf(AttributesAndLayout d) {
@@ -304,7 +299,7 @@ public final class FileWriteState {
     hasAttachedSync = true;
   }
 
-  /** Returns and clears whether {@link #syncAttached} was called for the buffered writes. */
+  /** Returns and clears whether {@link #syncAttached} was called for the latest writes. */
   boolean takeAttachedSync() {
     boolean isAttached = hasAttachedSync;
     hasAttachedSync = false;
@@ -539,7 +534,7 @@ public final class FileWriteState {
       lastSeenCtime = a.ctime();
       observedChanges++;
     }
-    privileged = isPrivileged(a);
+    privileged = a.isSetUidOrSetGid();
     changedAt = a.ctime().compareTo(changedAt) > 0 ? a.ctime() : changedAt;
     if (a.truncateEpoch() > truncateEpoch) {
       truncateEpoch = a.truncateEpoch();

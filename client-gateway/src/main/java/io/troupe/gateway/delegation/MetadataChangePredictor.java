@@ -29,7 +29,6 @@ import java.util.function.Supplier;
  * left to the MRC. It changes no state; no I/O, no clock.
  */
 public final class MetadataChangePredictor {
-  private static final int SET_ID_BITS = 06000;
 
   /** The number and data placement for a new inode. */
   public record Place(long inode, ReplicaLocationList xlocs) {}
@@ -278,7 +277,7 @@ public final class MetadataChangePredictor {
     return ifClaimed(inode)
         .filter(_ -> cache.lacksXattr(inode, Acl.ACCESS, true))
         // A whole mode could restore privileges that an unreported write has cleared.
-        .filter(a -> a.isDirectory() || (a.isRegular() && (a.mode() & SET_ID_BITS) == 0))
+        .filter(a -> a.isDirectory() || (a.isRegular() && !a.isSetUidOrSetGid()))
         .map(a -> acl.deriveMode(a.mode() & FileType.PERMISSION_MASK))
         .filter(derived -> derived.acl().isEmpty())
         .flatMap(derived -> setAttributes(inode, AttributeChange.NONE.withMode(derived.mode())));

@@ -14,7 +14,6 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.metadata.MetadataRpcClient;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -23,7 +22,7 @@ record XattrOperations(
     VolumeId volume, MetadataRpcClient mrc, DelegationClient holder, CachingMetadataReader reads) {
 
   CompletionStage<Result<byte[]>> get(long inode, Name name) {
-    return holder.misses(inode, name, isAcl(name))
+    return holder.misses(inode, name, Acl.isAclXattr(name))
         ? failed(Errno.ENODATA)
         : reads.readInode(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
   }
@@ -42,10 +41,5 @@ record XattrOperations(
         PartitionId.ofInode(volume, inode),
         mrc.mailbox().memo(),
         r -> new VolumeCommand.RemoveXattr(inode, name, r));
-  }
-
-  /** ACLs are the only extended attributes that MRCs interpret. */
-  private static boolean isAcl(Name name) {
-    return new String(name.bytes(), StandardCharsets.ISO_8859_1).startsWith("system.posix_acl_");
   }
 }
