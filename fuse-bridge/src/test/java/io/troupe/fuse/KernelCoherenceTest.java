@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Result;
@@ -201,21 +200,7 @@ final class KernelCoherenceTest {
       out.write(1);
       assertThat(calls.calls("fsync")).isOne();
     }
-    assertThat(calls.calls("writeThrough")).isZero();
-  }
-
-  @Test
-  void aSynchronousWriteFailsIfAnotherCallHasReportedItsLoss() throws IOException {
-    interception =
-        (method, arguments) ->
-            method.equals("writeLosses")
-                ? Optional.of(calls.calls("write") == 0 ? 0 : 1)
-                : Optional.empty();
-
-    try (OutputStream out = Files.newOutputStream(root.resolve("f"), DSYNC)) {
-      assertThatThrownBy(() -> out.write(1)).isInstanceOf(IOException.class);
-      out.write(2);
-    }
+    assertThat(calls.calls("writeBeforeSync")).isEqualTo(2);
   }
 
   @Test

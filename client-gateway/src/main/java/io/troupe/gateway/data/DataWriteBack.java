@@ -1,6 +1,7 @@
 package io.troupe.gateway.data;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -230,6 +231,25 @@ public final class DataWriteBack {
             isEnabled
                 ? writeAndMeasure(open, offset, source)
                 : content.write(open, offset, source));
+  }
+
+  /**
+   * Like {@link #write}, but waits for the OSDs, and lets the write carry a sync. It fails if
+   * writes are lost meanwhile, even if another call consumes their error.
+   */
+  public CompletionStage<Result<Integer>> writeBeforeSync(
+      OpenInode open, long offset, MemorySegment source) {
+    int losses = open.losses();
+    return then(
+        write(open, offset, source),
+        length ->
+            open.drainBeforeSync()
+                .thenApply(
+                    r ->
+                        open.losses() == losses
+                            ? r
+                            : open.withWriteError(OpenInode.lostWrites("file " + open.file())))
+                .thenApply(r -> r.map(_ -> length)));
   }
 
   /** Synchronous writes open the window of an OSD that is new, or has been slow. */

@@ -237,10 +237,11 @@ final class FlushStateMachine {
   /** The MRC need not wait for buffered writes that do not hold its report back. */
   private void start(FlushDurabilityLevel level, List<FlushAction> steps) {
     isDraining = level.syncsData() && content.hasBufferedWrites();
-    boolean lacksMark = isDraining && level.isDurable() && !content.hasValidMark(lease());
+    boolean hasAttachedSync = level.isDurable() && content.takeAttachedSync();
+    boolean lacksMark =
+        (isDraining || hasAttachedSync) && level.isDurable() && !content.hasValidMark(lease());
     reportsAfterDrain = isDraining && !(lacksMark && content.isSizeReportable());
-    wantsMark =
-        level.isDurable() && (content.takeAttachedSync() || !reportsAfterDrain) && lacksMark;
+    wantsMark = (hasAttachedSync || !reportsAfterDrain) && lacksMark;
     if (!reportsAfterDrain) {
       markSyncPoint(level);
     }

@@ -156,6 +156,20 @@ public final class OpenInode {
     return sender.isEmpty() ? action.get() : then(drain(reason), drained -> action.get());
   }
 
+  /** Sends the buffered writes as the next fsync would, and waits for them. */
+  CompletionStage<Result<Done>> drainBeforeSync() {
+    sender.ifPresent(s -> s.attachSync(FlushDurabilityLevel.FSYNC));
+    boolean isAttached = content.takeAttachedSync();
+    return afterDrain(
+        WriteDrainReason.SYNC,
+        () -> {
+          if (isAttached) {
+            content.syncAttached(); // that fsync may then set a size mark
+          }
+          return AsyncResultCombinators.done();
+        });
+  }
+
   /** Runs a read when the OSDs have the buffered writes to its range. */
   public <T> CompletionStage<Result<T>> beforeRead(
       long offset, long length, Supplier<CompletionStage<Result<T>>> read) {
@@ -195,7 +209,7 @@ public final class OpenInode {
   /** Discards the writes that no OSD has yet. The next close or fsync reports the cause. */
   public void discardBufferedWrites(Result.Failed<?> cause) {
     if (content.hasBufferedWrites()) {
-      content.recordLoss(); // also for writes in flight, which the sender drops without an error
+
       sender.ifPresent(s -> s.discard(Optional.of(cause)));
       sender.ifPresent(BufferedWriteSender::pump);
     }

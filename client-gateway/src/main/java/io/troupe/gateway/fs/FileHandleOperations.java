@@ -88,7 +88,7 @@ record FileHandleOperations(
   }
 
   CompletionStage<Result<Integer>> write(
-      long handle, long offset, MemorySegment source, boolean clearsPrivileges, boolean mayBuffer) {
+      long handle, long offset, MemorySegment source, boolean clearsPrivileges, WriteMode mode) {
     OpenInode open = files.ofHandle(handle);
     if (open == null) {
       return badHandle(handle);
@@ -104,9 +104,24 @@ record FileHandleOperations(
         open,
         clearsPrivileges,
         () ->
-            mayBuffer
-                ? writeBack.write(open, offset, source)
-                : writeBack.writeThrough(open, offset, source));
+            switch (mode) {
+              case BACK -> writeBack.write(open, offset, source);
+              case THROUGH -> writeBack.writeThrough(open, offset, source);
+              case BEFORE_SYNC ->
+                  writeBack
+                      .writeBeforeSync(open, offset, source)
+                      .thenApply(r -> reportLossesIfFailed(handle, r));
+            });
+  }
+
+  /**
+   * No fsync follows a failed O_SYNC write, and that of the next write must not repeat its error.
+   */
+  private Result<Integer> reportLossesIfFailed(long handle, Result<Integer> written) {
+    if (written instanceof Result.Failed<Integer> f) {
+      var unused = files.withLosses(handle, f.as(), true, IdempotencyRecord.NONE);
+    }
+    return written;
   }
 
   /**

@@ -100,7 +100,7 @@ sealed interface GatewayRequest<T> {
   sealed interface DataChange<T> extends GatewayRequest<T> {}
 
   record Write(
-      long handle, long offset, MemorySegment source, boolean clearPrivileges, boolean mayBuffer)
+      long handle, long offset, MemorySegment source, boolean clearPrivileges, WriteMode mode)
       implements DataChange<Integer> {}
 
   record Append(long handle, MemorySegment source, boolean clearPrivileges)

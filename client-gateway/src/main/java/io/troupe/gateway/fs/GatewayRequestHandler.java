@@ -168,7 +168,7 @@ record GatewayRequestHandler(
               c.handle(),
               () ->
                   parts.calls.write(
-                      c.handle(), c.offset(), c.source(), c.clearPrivileges(), c.mayBuffer()));
+                      c.handle(), c.offset(), c.source(), c.clearPrivileges(), c.mode()));
       case GatewayRequest.Append c ->
           onExtend(
               c.handle(),

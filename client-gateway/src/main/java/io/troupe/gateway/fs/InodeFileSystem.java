@@ -194,6 +194,16 @@ public interface InodeFileSystem {
   }
 
   /**
+   * Like {@link #write}, for a caller that syncs the file next, as with O_SYNC. It waits for the
+   * OSDs as that fsync would. An OSD may sync a small write at once, which saves the fsync a round
+   * trip.
+   */
+  default CompletionStage<Result<Integer>> writeBeforeSync(
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return writeThrough(handle, offset, source, clearPrivileges);
+  }
+
+  /**
    * Appends the whole segment at the current end of the file. Appends of all clients never overlap,
    * and those of one client are applied in call order.
    *
@@ -226,11 +236,6 @@ public interface InodeFileSystem {
    * sync that fails but keeps the changes does not count. Any thread may call this.
    */
   default long lossesFoundBySync() {
-    return 0;
-  }
-
-  /** Grows whenever writes to the handle's file are lost. Any thread may call this. */
-  default int writeLosses(long handle) {
     return 0;
   }
 

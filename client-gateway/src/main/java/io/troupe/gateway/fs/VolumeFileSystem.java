@@ -31,7 +31,6 @@ import io.troupe.gateway.cache.CachedReads;
 import io.troupe.gateway.cache.ReadOnlyReplicas;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
-import io.troupe.gateway.data.OpenInode;
 import io.troupe.gateway.data.WriteMemoryBudget;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.io.HeldCapabilities;
@@ -534,13 +533,22 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return change(new GatewayRequest.Write(handle, offset, source, clearPrivileges, true));
+    return change(
+        new GatewayRequest.Write(handle, offset, source, clearPrivileges, WriteMode.BACK));
   }
 
   @Override
   public CompletionStage<Result<Integer>> writeThrough(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return change(new GatewayRequest.Write(handle, offset, source, clearPrivileges, false));
+    return change(
+        new GatewayRequest.Write(handle, offset, source, clearPrivileges, WriteMode.THROUGH));
+  }
+
+  @Override
+  public CompletionStage<Result<Integer>> writeBeforeSync(
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return change(
+        new GatewayRequest.Write(handle, offset, source, clearPrivileges, WriteMode.BEFORE_SYNC));
   }
 
   @Override
@@ -600,12 +608,6 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> sync() {
     return gateway.ask(new GatewayRequest.SyncVolume());
-  }
-
-  @Override
-  public int writeLosses(long handle) {
-    OpenInode open = parts.files.ofHandle(handle);
-    return open == null ? 0 : open.losses();
   }
 
   @Override

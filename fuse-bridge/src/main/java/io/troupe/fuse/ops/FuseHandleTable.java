@@ -1,7 +1,6 @@
 package io.troupe.fuse.ops;
 
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -17,24 +16,6 @@ final class FuseHandleTable {
   private final Map<Long, Long> handles = new ConcurrentHashMap<>();
 
   private final Set<Long> direct = ConcurrentHashMap.newKeySet();
-
-  /** A buffered O_SYNC write that awaits its FSYNC, with the file's count of losses before it. */
-  private record SyncedWrite(int thread, int losses) {}
-
-  private final Map<Long, SyncedWrite> syncedWrites = new ConcurrentHashMap<>();
-
-  /** Returns false if the handle has such a write already. A handle reports a loss only once. */
-  boolean beginSyncedWrite(long handle, int thread, int losses) {
-    return syncedWrites.putIfAbsent(handle, new SyncedWrite(thread, losses)) == null;
-  }
-
-  /** Returns and forgets the count from the thread's {@link #beginSyncedWrite}. */
-  Optional<Integer> endSyncedWrite(long handle, int thread) {
-    Optional<SyncedWrite> own =
-        Optional.ofNullable(syncedWrites.get(handle)).filter(w -> w.thread() == thread);
-    own.ifPresent(w -> syncedWrites.remove(handle, w));
-    return own.map(SyncedWrite::losses);
-  }
 
   /** The handle has FOPEN_DIRECT_IO, or is inherited and may have it. */
   void markDirect(long handle) {
@@ -52,7 +33,6 @@ final class FuseHandleTable {
   /** Removes a handle, and returns whether it was open. */
   boolean released(long handle) {
     direct.remove(handle);
-    syncedWrites.remove(handle);
     return handles.remove(handle) != null;
   }
 

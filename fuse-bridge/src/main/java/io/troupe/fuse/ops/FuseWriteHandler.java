@@ -70,34 +70,17 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
         file -> session.appends().inOrder(handle, file, offset, (int) source.byteSize(), append));
   }
 
-  /**
-   * An O_SYNC write may be buffered: its thread's FSYNC follows, and sends data and sync together.
-   */
   private CompletionStage<Result<Integer>> writeAtOffset(
       FuseRequest r, MemorySegment source, boolean killsPrivileges) {
     MemorySegment m = r.memory();
     long handle = FuseWriteRequest.handle(m, r.body());
     long offset = FuseWriteRequest.offset(m, r.body());
-    int thread = r.pid();
-    boolean isDirect = FuseWriteRequest.hasDirectFlag(m, r.body());
-    if (!isDirect && !FuseWriteRequest.syncsData(m, r.body())) {
-      return session.fs().write(handle, offset, source, killsPrivileges);
-    }
-    if (isDirect
-        || thread == 0
-        || FuseWriteRequest.bypassesCache(m, r.body())
-        || !session.handles().beginSyncedWrite(handle, thread, session.fs().writeLosses(handle))) {
+    if (FuseWriteRequest.hasDirectFlag(m, r.body())) {
       return session.fs().writeThrough(handle, offset, source, killsPrivileges);
     }
-    return session
-        .fs()
-        .write(handle, offset, source, killsPrivileges)
-        .whenComplete(
-            (result, failure) -> {
-              if (!(result instanceof Result.Ok<Integer>)) { // no FSYNC need follow
-                var unused = session.handles().endSyncedWrite(handle, thread);
-              }
-            });
+    return FuseWriteRequest.syncsData(m, r.body())
+        ? session.fs().writeBeforeSync(handle, offset, source, killsPrivileges)
+        : session.fs().write(handle, offset, source, killsPrivileges);
   }
 
   private static boolean clearsSetGid(FuseRequest r, Attributes a) {

@@ -2,7 +2,6 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -92,6 +91,16 @@ final class SizeMarkSimTest {
       }
     }
 
+    /** Makes the calls of one-byte writes with O_SYNC. */
+    void appendSynchronously(int writes) {
+      MemorySegment data = MemorySegment.ofArray(new byte[] {1});
+      for (int i = 0; i < writes; i++) {
+        sizeBytes +=
+            call(writer, fs -> fs.writeBeforeSync(handle, sizeBytes, data, false)).orThrow();
+        call(writer, fs -> fs.fsync(handle)).orThrow();
+      }
+    }
+
     long sizeAtMrc() {
       return cluster.mrc.describe(inode).attributes().sizeBytes();
     }
@@ -145,6 +154,46 @@ final class SizeMarkSimTest {
     long handle = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow().handle();
     run.call(run.reader, fs -> fs.read(handle, 0, MemorySegment.ofArray(found))).orThrow();
     assertThat(found).containsExactly(7, 1, 7);
+  }
+
+  @Test
+  void synchronousWritesCarryTheirSyncsAndBypassTheMrc() throws IOException {
+    Run run = new Run(MetadataDurability.INTERVAL);
+    run.appendSynchronously(5);
+    int before = run.cluster.mrc.commits();
+    run.cluster.osds.forEach(osd -> osd.dropCommands(ReplicaCommand.Sync.class::isInstance));
+
+    run.appendSynchronously(50);
+
+    assertThat(run.cluster.mrc.commits() - before).as("a periodic report").isLessThanOrEqualTo(1);
+    run.allLosePower(Duration.ZERO);
+    byte[] found = new byte[55];
+    long handle = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow().handle();
+    run.call(run.reader, fs -> fs.read(handle, 0, MemorySegment.ofArray(found))).orThrow();
+    assertThat(found).containsOnly(1);
+  }
+
+  @Test
+  void allDiscardedSynchronousWritesFailAndTheNextSucceeds() throws IOException {
+    Run run = marked();
+    run.cluster.osds.forEach(SimOsd::fill);
+    MemorySegment data = MemorySegment.ofArray(new byte[] {1});
+
+    List<Result<Integer>> results =
+        run.call(
+                run.writer,
+                fs ->
+                    fs.writeBeforeSync(run.handle, run.sizeBytes, data, false)
+                        .thenCombine(
+                            fs.writeBeforeSync(run.handle, run.sizeBytes + 1, data, false),
+                            (first, second) -> Result.ok(List.of(first, second))))
+            .orThrow();
+
+    assertThat(results).hasOnlyElementsOfType(Result.Failed.class);
+    assertThat(run.lookup(run.writer, LOG).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
+    run.cluster.osds.forEach(SimOsd::heal);
+    run.appendSynchronously(1);
+    assertThat(run.lookup(run.reader, LOG).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
   }
 
   @Test
@@ -214,10 +263,7 @@ final class SizeMarkSimTest {
     MemorySegment data = MemorySegment.ofArray(new byte[2 * ClusterSim.OBJECT_BYTES]);
     run.call(run.writer, fs -> fs.write(run.handle, 0, data.fill((byte) 1), false)).orThrow();
     run.pass(Duration.ofMillis(100));
-    assertThat(
-            run.call(run.writer, fs -> AsyncResultCombinators.ok(fs.writeLosses(run.handle)))
-                .orThrow())
-        .isPositive();
+    assertThat(run.lookup(run.writer, LOG).orThrow().sizeBytes()).as("discarded").isZero();
 
     run.writer.kill(1);
 
