@@ -30,6 +30,7 @@ final class DirectIoWriteSideEffects {
   /** Runs a write, which yields the offset of its data. */
   CompletionStage<Result<Long>> run(FuseRequest r, Supplier<CompletionStage<Result<Long>>> write) {
     long inode = r.nodeId();
+    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     long offset = FuseWriteRequest.offset(r.memory(), r.body());
     if (FuseWriteRequest.appends(r.memory(), r.body())) {
       session.kernel().sizes().limitEntries(inode, offset);
@@ -51,17 +52,19 @@ final class DirectIoWriteSideEffects {
                 written instanceof Result.Failed<Long>
                     ? CompletableFuture.completedFuture(written)
                     : AsyncResultCombinators.then(
-                        sync(r), done -> CompletableFuture.completedFuture(written)));
+                        sync(r, idempotency), done -> CompletableFuture.completedFuture(written)));
   }
 
-  private CompletionStage<Result<Done>> sync(FuseRequest r) {
+  private CompletionStage<Result<Done>> sync(FuseRequest r, IdempotencyRecord idempotency) {
     if (!FuseWriteRequest.syncsData(r.memory(), r.body())) {
       return DONE;
     }
     long handle = FuseWriteRequest.handle(r.memory(), r.body());
     boolean syncsAll = FuseWriteRequest.syncsAttributes(r.memory(), r.body());
-    return IdempotencyRecord.NONE.during(
-        () -> syncsAll ? session.fs().fsync(handle) : session.fs().fdatasync(handle));
+    // A loss counts as reported only when the kernel has the reply.
+    return idempotency
+        .withoutNotes()
+        .during(() -> syncsAll ? session.fs().fsync(handle) : session.fs().fdatasync(handle));
   }
 
   private CompletionStage<Result<Done>> removeCapabilities(long inode, int uid) {
