@@ -209,7 +209,6 @@ public final class OpenInode {
   /** Discards the writes that no OSD has yet. The next close or fsync reports the cause. */
   public void discardBufferedWrites(Result.Failed<?> cause) {
     if (content.hasBufferedWrites()) {
-
       sender.ifPresent(s -> s.discard(Optional.of(cause)));
       sender.ifPresent(BufferedWriteSender::pump);
     }

@@ -107,21 +107,8 @@ record FileHandleOperations(
             switch (mode) {
               case BACK -> writeBack.write(open, offset, source);
               case THROUGH -> writeBack.writeThrough(open, offset, source);
-              case BEFORE_SYNC ->
-                  writeBack
-                      .writeBeforeSync(open, offset, source)
-                      .thenApply(r -> reportLossesIfFailed(handle, r));
+              case BEFORE_SYNC -> writeBack.writeBeforeSync(open, offset, source);
             });
-  }
-
-  /**
-   * No fsync follows a failed O_SYNC write, and that of the next write must not repeat its error.
-   */
-  private Result<Integer> reportLossesIfFailed(long handle, Result<Integer> written) {
-    if (written instanceof Result.Failed<Integer> f) {
-      var unused = files.withLosses(handle, f.as(), true, IdempotencyRecord.NONE);
-    }
-    return written;
   }
 
   /**

@@ -174,7 +174,7 @@ final class SizeMarkSimTest {
   }
 
   @Test
-  void allDiscardedSynchronousWritesFailAndTheNextSucceeds() throws IOException {
+  void allDiscardedSynchronousWritesFailAndSoDoesTheNextFsync() throws IOException {
     Run run = marked();
     run.cluster.osds.forEach(SimOsd::fill);
     MemorySegment data = MemorySegment.ofArray(new byte[] {1});
@@ -192,6 +192,8 @@ final class SizeMarkSimTest {
     assertThat(results).hasOnlyElementsOfType(Result.Failed.class);
     assertThat(run.lookup(run.writer, LOG).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
     run.cluster.osds.forEach(SimOsd::heal);
+    // The loss might include an earlier part of the same system call.
+    assertThat(run.call(run.writer, fs -> fs.fsync(run.handle))).isInstanceOf(Result.Failed.class);
     run.appendSynchronously(1);
     assertThat(run.lookup(run.reader, LOG).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
   }
