@@ -23,7 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -128,7 +130,21 @@ final class MetadataWriteBackMountTest {
         ShellRunner.attempt(mount, "getfattr -n user." + MountProcessId.ATTRIBUTE + " .").status()
             == 0,
         "needs Linux 6.9");
-    Path in = Files.createDirectory(mount.resolve("left"));
+    int attempt = 1;
+    while (!killWithUnflushedChanges(Files.createDirectory(mount.resolve("left" + attempt)))) {
+      assertThat(attempt).as("attempts in which the mount did not buffer").isLessThan(5);
+      attempt++;
+    }
+
+    assertThat(ShellRunner.run(other, "ls left" + attempt + " | grep -v before"))
+        .isEqualTo("second\n");
+  }
+
+  /**
+   * Returns false if a change had to wait for the frozen cluster. That can happen in any attempt,
+   * because reserved inode numbers expire after a second.
+   */
+  private boolean killWithUnflushedChanges(Path in) throws IOException {
     MountProcessId before = MountProcessId.of(mount);
     ProcessHandle process = ProcessHandle.of(before.pid()).orElseThrow();
     TroupeProcess cluster = volume.orElseThrow().process(other);
@@ -137,6 +153,8 @@ final class MetadataWriteBackMountTest {
     }
 
     cluster.freeze();
+    var thaw = new CompletableFuture<Done>().completeOnTimeout(Done.DONE, 3, TimeUnit.SECONDS);
+    CompletableFuture<Void> resumed = thaw.thenRun(cluster::resume);
     try (FileChannel unlinked =
         FileChannel.open(
             in.resolve("nameless"),
@@ -145,17 +163,20 @@ final class MetadataWriteBackMountTest {
             StandardOpenOption.WRITE)) {
       Files.delete(in.resolve("nameless"));
       Files.move(Files.createFile(in.resolve("first")), in.resolve("second"));
+      if (thaw.isDone()) {
+        return false;
+      }
       process.destroyForcibly();
-      cluster.resume();
+      thaw.complete(Done.DONE);
 
       unlinked.write(UTF_8.encode("open"));
       unlinked.force(true);
       assertThat(MountProcessId.of(mount)).isNotEqualTo(before);
+      return true;
     } finally {
-      cluster.resume();
+      thaw.complete(Done.DONE);
+      resumed.join();
     }
-
-    assertThat(ShellRunner.run(other, "ls left | grep -v before")).isEqualTo("second\n");
   }
 
   @Test
