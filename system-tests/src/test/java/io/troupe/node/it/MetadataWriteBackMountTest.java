@@ -132,7 +132,7 @@ final class MetadataWriteBackMountTest {
         "needs Linux 6.9");
     int attempt = 1;
     while (!killWithUnflushedChanges(Files.createDirectory(mount.resolve("left" + attempt)))) {
-      assertThat(attempt).as("attempts in which the mount did not buffer").isLessThan(5);
+      assertThat(attempt).as("attempts that outlasted the freeze").isLessThan(5);
       attempt++;
     }
 
@@ -141,8 +141,8 @@ final class MetadataWriteBackMountTest {
   }
 
   /**
-   * Returns false if a change had to wait for the frozen cluster. That can happen in any attempt,
-   * because reserved inode numbers expire after a second.
+   * Returns false if the cluster resumed before the kill. The freeze ends after three seconds,
+   * because a create needs the cluster once the reserved inode numbers have expired.
    */
   private boolean killWithUnflushedChanges(Path in) throws IOException {
     MountProcessId before = MountProcessId.of(mount);
@@ -167,12 +167,12 @@ final class MetadataWriteBackMountTest {
         return false;
       }
       process.destroyForcibly();
-      thaw.complete(Done.DONE);
+      boolean wasFrozen = thaw.complete(Done.DONE);
 
       unlinked.write(UTF_8.encode("open"));
       unlinked.force(true);
       assertThat(MountProcessId.of(mount)).isNotEqualTo(before);
-      return true;
+      return wasFrozen;
     } finally {
       thaw.complete(Done.DONE);
       resumed.join();
