@@ -113,7 +113,7 @@ public final class OpenFileTable {
 
   private void lossesReported(Handle handle, int losses, boolean clearsError) {
     if (clearsError) {
-      handle.deliveredLosses = losses;
+      handle.deliveredLosses = Math.max(handle.deliveredLosses, losses);
     }
     handle.file.lossesReported(
         losses,

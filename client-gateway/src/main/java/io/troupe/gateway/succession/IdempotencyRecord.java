@@ -56,18 +56,6 @@ public interface IdempotencyRecord {
     return uid().isPresent() ? NONE.by(uid().getAsInt()) : NONE;
   }
 
-  /**
-   * Returns a record for a further call of the same request. It shares only {@link #afterwards}.
-   */
-  default IdempotencyRecord withoutNotes() {
-    return new IdempotencyRecord() {
-      @Override
-      public void afterwards(Runnable action) {
-        IdempotencyRecord.this.afterwards(action);
-      }
-    };
-  }
-
   /** Returns the id that an earlier process saved for the same request. */
   default Optional<Note> before() {
     return Optional.empty();

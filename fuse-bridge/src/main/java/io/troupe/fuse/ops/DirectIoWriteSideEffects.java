@@ -29,8 +29,20 @@ final class DirectIoWriteSideEffects {
 
   /** Runs a write, which yields the offset of its data. */
   CompletionStage<Result<Long>> run(FuseRequest r, Supplier<CompletionStage<Result<Long>>> write) {
+    long handle = FuseWriteRequest.handle(r.memory(), r.body());
+    if (session.syncErrors().take(handle, r).orElse(null) instanceof Result.Failed<Done> f) {
+      // The parts of an O_DIRECT write can run concurrently, and skipping one would misplace the
+      // rest.
+      return FuseWriteRequest.hasDirectFlag(r.memory(), r.body())
+          ? writeAndSync(r, write).thenApply(_ -> f.as())
+          : CompletableFuture.completedFuture(f.as());
+    }
+    return writeAndSync(r, write);
+  }
+
+  private CompletionStage<Result<Long>> writeAndSync(
+      FuseRequest r, Supplier<CompletionStage<Result<Long>>> write) {
     long inode = r.nodeId();
-    IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     long offset = FuseWriteRequest.offset(r.memory(), r.body());
     if (FuseWriteRequest.appends(r.memory(), r.body())) {
       session.kernel().sizes().limitEntries(inode, offset);
@@ -52,19 +64,19 @@ final class DirectIoWriteSideEffects {
                 written instanceof Result.Failed<Long>
                     ? CompletableFuture.completedFuture(written)
                     : AsyncResultCombinators.then(
-                        sync(r, idempotency), done -> CompletableFuture.completedFuture(written)));
+                        sync(r), done -> CompletableFuture.completedFuture(written)));
   }
 
-  private CompletionStage<Result<Done>> sync(FuseRequest r, IdempotencyRecord idempotency) {
+  private CompletionStage<Result<Done>> sync(FuseRequest r) {
     if (!FuseWriteRequest.syncsData(r.memory(), r.body())) {
       return DONE;
     }
     long handle = FuseWriteRequest.handle(r.memory(), r.body());
     boolean syncsAll = FuseWriteRequest.syncsAttributes(r.memory(), r.body());
-    // A loss counts as reported only when the kernel has the reply.
-    return idempotency
-        .withoutNotes()
-        .during(() -> syncsAll ? session.fs().fsync(handle) : session.fs().fdatasync(handle));
+    return session
+        .syncErrors()
+        .track(
+            handle, () -> syncsAll ? session.fs().fsync(handle) : session.fs().fdatasync(handle));
   }
 
   private CompletionStage<Result<Done>> removeCapabilities(long inode, int uid) {

@@ -21,8 +21,8 @@ final class FuseFlushHandler implements FuseOpcodeHandler {
     long inode = r.nodeId();
     LockOwner owner =
         new LockOwner(0, FuseFileHandleRequest.lockOwner(r.memory(), r.body()), false);
-    CompletionStage<Result<Done>> flushed =
-        session.fs().flush(FuseFileHandleRequest.handle(r.memory(), r.body()));
+    long handle = FuseFileHandleRequest.handle(r.memory(), r.body());
+    CompletionStage<Result<Done>> flushed = session.fs().flush(handle);
     // On a coherent mount, reads wait for the page drop themselves, so it need not tie up this
     // request's buffer.
     CompletionStage<Void> dropped =
@@ -32,7 +32,8 @@ final class FuseFlushHandler implements FuseOpcodeHandler {
     // Unlock after the flush, so that the next lock holder sees the data.
     r.replyWhenDone(
         flushed
-            .thenCombine(dropped, (result, none) -> result)
+            .thenCombine(
+                dropped, (result, none) -> session.syncErrors().peek(handle).orElse(result))
             .thenCompose(
                 result ->
                     session

@@ -14,10 +14,11 @@ final class FuseFsyncHandler implements FuseOpcodeHandler {
   @Override
   public void handle(FuseRequest r) {
     long handle = FuseFileHandleRequest.handle(r.memory(), r.body());
-    r.replyWhenDone(
+    var synced =
         FuseFileHandleRequest.isDataSync(r.memory(), r.body())
             ? session.fs().fdatasync(handle)
-            : session.fs().fsync(handle),
-        FuseReplyWriter.DONE);
+            : session.fs().fsync(handle);
+    r.replyWhenDone(
+        synced.thenApply(session.syncErrors().take(handle, r)::orElse), FuseReplyWriter.DONE);
   }
 }

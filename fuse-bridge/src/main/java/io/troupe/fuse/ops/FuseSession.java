@@ -25,6 +25,7 @@ final class FuseSession {
   private final KernelCachePolicy cachePolicy;
   private final InstantSource clock;
   private final FuseHandleTable handles = new FuseHandleTable();
+  private final PendingSyncErrors syncErrors = new PendingSyncErrors();
   private final PageCacheRevalidator pages = new PageCacheRevalidator();
   private final KernelReportedAttributeCache attributes = new KernelReportedAttributeCache();
   private final KernelReportedDentryCache names = new KernelReportedDentryCache();
@@ -107,6 +108,10 @@ final class FuseSession {
     return handles;
   }
 
+  PendingSyncErrors syncErrors() {
+    return syncErrors;
+  }
+
   PageCacheRevalidator pages() {
     return pages;
   }
@@ -160,6 +165,7 @@ final class FuseSession {
       kernel.pages().released(inode);
       kernel.sizes().released(inode);
       appends.released(handle);
+      syncErrors.released(handle);
     }
     return handover.release(inode, handle);
   }
