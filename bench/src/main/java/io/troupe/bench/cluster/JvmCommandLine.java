@@ -66,8 +66,8 @@ final class JvmCommandLine {
               "-XX:ArchiveRelocationMode=0",
               "-XX:Tier0ProfileDelayFactor=1",
               "-XX:Tier2ProfileDelayFactor=1",
-              "-XX:Tier2InvokeNotifyFreqLog=14",
-              "-XX:Tier2BackedgeNotifyFreqLog=17",
+              "-XX:Tier0InvokeNotifyFreqLog=4",
+              "-XX:Tier2InvokeNotifyFreqLog=8",
               "-jar",
               jar.get().toString()));
     } else {
