@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Rewrites Troupe's own classes in a jar, in place. Libraries stay as they are. */
+/** Rewrites the classes of Troupe and Pekko in a jar, in place. */
 public final class BytecodeDesugarer {
   private BytecodeDesugarer() {}
 
@@ -29,7 +29,9 @@ public final class BytecodeDesugarer {
   public static void main(String[] args) throws IOException {
     try (FileSystem jar = FileSystems.newFileSystem(Path.of(args[0]))) {
       Map<String, byte[]> classes = new TreeMap<>();
-      try (Stream<Path> files = Files.walk(jar.getPath("io/troupe"))) {
+      try (Stream<Path> files =
+          Stream.concat(
+              Files.walk(jar.getPath("io/troupe")), Files.walk(jar.getPath("org/apache/pekko")))) {
         for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
           classes.put(file.toString(), Files.readAllBytes(file));
         }
@@ -59,9 +61,13 @@ public final class BytecodeDesugarer {
           rewriter.rewrite(format).ifPresent(rewritten -> changed.put(path, rewritten));
           for (LambdaClassGenerator lambda : rewriter.lambdas()) {
             changed.put(pathOf(lambda.name()), lambda.build(format));
-            newNestMembers
-                .computeIfAbsent(pathOf(lambda.nestHost()), host -> new ArrayList<>())
-                .add(lambda.name());
+            lambda
+                .nestHost()
+                .ifPresent(
+                    host ->
+                        newNestMembers
+                            .computeIfAbsent(pathOf(host), _ -> new ArrayList<>())
+                            .add(lambda.name()));
           }
         });
     newNestMembers.forEach(

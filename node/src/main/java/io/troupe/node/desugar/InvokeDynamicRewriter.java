@@ -12,11 +12,14 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.TableSwitchInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,8 +50,7 @@ final class InvokeDynamicRewriter {
     byte[] rewritten =
         format.transformClass(
             model,
-            ClassTransform.transformingMethodBodies(
-                    InvokeDynamicRewriter::hasDynamicCalls, this::copy)
+            ClassTransform.transformingMethodBodies(InvokeDynamicRewriter::needsRewrite, this::copy)
                 .andThen(ClassTransform.endHandler(this::addMethods)));
     return lambdas.isEmpty() && methods.isEmpty() ? Optional.empty() : Optional.of(rewritten);
   }
@@ -58,10 +60,17 @@ final class InvokeDynamicRewriter {
     return lambdas;
   }
 
-  private static boolean hasDynamicCalls(MethodModel method) {
-    return method.code().stream()
-        .flatMap(code -> code.elementStream())
-        .anyMatch(InvokeDynamicInstruction.class::isInstance);
+  private static boolean needsRewrite(MethodModel method) {
+    List<CodeElement> code = method.code().map(CodeModel::elementList).orElse(List.of());
+    return !method.methodName().equalsString("$deserializeLambda$")
+        && code.stream().anyMatch(InvokeDynamicInstruction.class::isInstance)
+        && code.stream().noneMatch(InvokeDynamicRewriter::isUnreadable);
+  }
+
+  /** The class-file API of JDK 25 reads beyond the end of such a table. */
+  private static boolean isUnreadable(CodeElement element) {
+    return element instanceof TableSwitchInstruction table
+        && table.highValue() == Integer.MAX_VALUE;
   }
 
   private void copy(CodeBuilder code, CodeElement element) {
@@ -73,7 +82,8 @@ final class InvokeDynamicRewriter {
   private boolean replace(CodeBuilder code, InvokeDynamicInstruction call) {
     DirectMethodHandleDesc bootstrap = call.bootstrapMethod();
     return switch (bootstrap.owner().displayName() + "." + bootstrap.methodName()) {
-      case "LambdaMetafactory.metafactory" -> replaceLambda(code, call);
+      case "LambdaMetafactory.metafactory", "LambdaMetafactory.altMetafactory" ->
+          replaceLambda(code, call);
       case "ObjectMethods.bootstrap" ->
           callAdded(code, call, RecordMethodGenerator.body(self, call));
       case "SwitchBootstraps.typeSwitch" -> callAdded(code, call, TypeSwitchGenerator.body(call));
@@ -82,16 +92,30 @@ final class InvokeDynamicRewriter {
   }
 
   private boolean replaceLambda(CodeBuilder code, InvokeDynamicInstruction call) {
-    if (!LambdaClassGenerator.canReplace(call)) {
+    boolean hasNest = model.majorVersion() >= ClassFile.JAVA_11_VERSION;
+    if (!LambdaClassGenerator.canReplace(call) || (!hasNest && !callsOwnPublicMethod(call))) {
       return false;
     }
     ClassDesc nestHost =
         model.findAttribute(Attributes.nestHost()).map(a -> a.nestHost().asSymbol()).orElse(self);
     ClassDesc name =
         ClassDesc.ofInternalName(model.thisClass().asInternalName() + "$$Lambda" + lambdas.size());
-    lambdas.add(new LambdaClassGenerator(name, nestHost, call));
+    lambdas.add(
+        new LambdaClassGenerator(name, hasNest ? Optional.of(nestHost) : Optional.empty(), call));
     code.invokestatic(name, LambdaClassGenerator.FACTORY, call.typeSymbol());
     return true;
+  }
+
+  /** True for the lambdas of Scala, whose class files are too old for nests. */
+  private boolean callsOwnPublicMethod(InvokeDynamicInstruction call) {
+    DirectMethodHandleDesc target = (DirectMethodHandleDesc) call.bootstrapArgs().get(1);
+    return target.owner().equals(self)
+        && model.methods().stream()
+            .anyMatch(
+                m ->
+                    m.methodName().equalsString(target.methodName())
+                        && m.methodType().equalsString(target.lookupDescriptor())
+                        && m.flags().has(AccessFlag.PUBLIC));
   }
 
   private boolean callAdded(

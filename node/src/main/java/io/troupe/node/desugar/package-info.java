@@ -5,7 +5,8 @@
  * <p>Lambdas, record methods and pattern switches are fast only after the optimizing compiler has
  * inlined their method handles. Until then each capturing lambda costs a call into the JVM, and the
  * handles themselves have to be generated and compiled. Most of a request's path stays in that
- * state for the first minutes of a process. Start reading at {@link
+ * state for the first minutes of a process. The AOT cache holds no serializable lambdas, so a node
+ * would also generate a thousand of Pekko's at every start. Start reading at {@link
  * io.troupe.node.desugar.BytecodeDesugarer}.
  */
 @NullMarked

@@ -4,26 +4,49 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Serializable;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.reflect.Proxy;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import scala.Function1;
+import scala.Function2;
+import scala.Tuple2;
 
 final class BytecodeDesugarerTest {
   private final Map<String, byte[]> classes = new HashMap<>();
 
   BytecodeDesugarerTest() throws IOException {
     for (Class<?> member : DesugarSamples.class.getNestMembers()) {
-      String path = pathOf(member.getName());
-      try (InputStream in = member.getClassLoader().getResourceAsStream(path)) {
-        classes.put(path, Objects.requireNonNull(in).readAllBytes());
-      }
+      add(member);
     }
     classes.putAll(BytecodeDesugarer.rewrite(classes));
+  }
+
+  private void add(Class<?> type) throws IOException {
+    String path = pathOf(type.getName());
+    try (InputStream in = type.getClassLoader().getResourceAsStream(path)) {
+      classes.put(path, Objects.requireNonNull(in).readAllBytes());
+    }
+  }
+
+  /** Prefers the rewritten classes to the originals. */
+  private ClassLoader rewritten() {
+    return new ClassLoader(getClass().getClassLoader()) {
+      @Override
+      protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        byte[] bytes = classes.get(pathOf(name));
+        return bytes == null || findLoadedClass(name) != null
+            ? super.loadClass(name, resolve)
+            : defineClass(name, bytes, 0, bytes.length);
+      }
+    };
   }
 
   private static String pathOf(String className) {
@@ -32,20 +55,8 @@ final class BytecodeDesugarerTest {
 
   @Test
   void rewrittenClassesComputeWhatTheJvmComputes() throws ReflectiveOperationException {
-    ClassLoader rewritten =
-        new ClassLoader(ClassLoader.getPlatformClassLoader()) {
-          @Override
-          protected Class<?> findClass(String name) throws ClassNotFoundException {
-            byte[] bytes = classes.get(pathOf(name));
-            if (bytes == null) {
-              throw new ClassNotFoundException(name);
-            }
-            return defineClass(name, bytes, 0, bytes.length);
-          }
-        };
-
     Object samples =
-        rewritten.loadClass(DesugarSamples.class.getName()).getConstructor().newInstance();
+        rewritten().loadClass(DesugarSamples.class.getName()).getConstructor().newInstance();
 
     assertThat(((Supplier<?>) samples).get()).isEqualTo(new DesugarSamples().get());
   }
@@ -55,6 +66,7 @@ final class BytecodeDesugarerTest {
     Stream<String> left =
         classes.values().stream()
             .flatMap(bytes -> ClassFile.of().parse(bytes).methods().stream())
+            .filter(method -> !method.methodName().equalsString("$deserializeLambda$"))
             .flatMap(method -> method.code().stream())
             .flatMap(code -> code.elementStream())
             .filter(InvokeDynamicInstruction.class::isInstance)
@@ -66,5 +78,23 @@ final class BytecodeDesugarerTest {
   @Test
   void aSecondPassChangesNothing() {
     assertThat(BytecodeDesugarer.rewrite(classes)).isEmpty();
+  }
+
+  @Test
+  void aScalaLambdaWorksWithoutANest() throws IOException, ReflectiveOperationException {
+    add(Function2.class);
+    Map<String, byte[]> changed = BytecodeDesugarer.rewrite(classes);
+    classes.putAll(changed);
+    Class<?> type = rewritten().loadClass(Function2.class.getName());
+    Object join =
+        Proxy.newProxyInstance(
+            type.getClassLoader(), new Class<?>[] {type}, (_, _, arguments) -> List.of(arguments));
+
+    Object tupled = type.getMethod("tupled$", type).invoke(null, join);
+
+    assertThat(changed).containsKey(pathOf(tupled.getClass().getName()));
+    assertThat(tupled).isInstanceOf(Serializable.class);
+    assertThat(Function1.class.getMethod("apply", Object.class).invoke(tupled, new Tuple2<>(1, 2)))
+        .isEqualTo(List.of(1, 2));
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.node.desugar;
 
+import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -21,6 +22,13 @@ public final class DesugarSamples implements Supplier<List<Object>> {
       boolean z, byte b, char c, short s, int i, long j, float f, double d, @Nullable Object o) {}
 
   private record Empty() {}
+
+  private interface Text {
+    String get();
+  }
+
+  /** A lambda of this type needs a bridge method. */
+  private interface SerializableText extends Text, Supplier<String>, Serializable {}
 
   private interface Shape {
     private String secret() {
@@ -58,6 +66,8 @@ public final class DesugarSamples implements Supplier<List<Object>> {
     IntFunction<long[]> allocates = long[]::new;
     BiFunction<List<String>, Integer, String> unbound = List::get;
     Consumer<Object> discards = results::add;
+    SerializableText bridged = () -> "bridged " + wide;
+    results.add(((Text) bridged).get() + ((Supplier<?>) bridged).get());
     discards.accept(captures.getAsDouble());
     results.add(constructs.apply("built").toString());
     results.add(allocates.apply(3).length);
