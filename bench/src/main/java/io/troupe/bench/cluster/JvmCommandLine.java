@@ -58,6 +58,12 @@ final class JvmCommandLine {
     Optional<Path> jar = fatJar(classPath);
     Optional<Path> cache = jar.flatMap(j -> cacheFor(subcommand, j));
     if (cache.isPresent()) {
+      if (subcommand.equals("node")) {
+        words.add("-XX:CompileCommand=quiet");
+        for (String library : List.of("java", "jdk", "sun", "scala", "org", "com/typesafe")) {
+          words.add("-XX:CompileCommand=CompileThresholdScaling," + library + "/*.*,8.0");
+        }
+      }
       words.addAll(
           List.of(
               "-XX:AOTCache=" + cache.get(),

@@ -172,9 +172,15 @@ public final class AotCacheTrainingWorkload {
 
   private void logs(Path file) throws IOException {
     try (FileChannel log = FileChannel.open(file, CREATE, WRITE)) {
-      for (int i = 0; i < 400; i++) {
+      for (int i = 0; i < 300; i++) {
         log.write(bytes(BLOCK));
         log.force(i % 2 == 0);
+      }
+    }
+    try (FileChannel log = FileChannel.open(file, WRITE, DSYNC)) {
+      log.position(log.size());
+      for (int i = 0; i < 100; i++) {
+        log.write(bytes(BLOCK));
       }
     }
     try (FileChannel log = FileChannel.open(file, APPEND, DSYNC)) {
