@@ -46,6 +46,8 @@ final class LogBufferAllocator implements LogFactory {
   /** Created on first use, because it needs the driver's directory and counters. */
   private @Nullable LogFactory files;
 
+  private @Nullable CounterPageAllocator counterPages;
+
   private LogBufferAllocator(MediaDriver.Context context, SharedMemorySpace space) {
     this.context = context;
     this.space = space;
@@ -64,8 +66,9 @@ final class LogBufferAllocator implements LogFactory {
     return allocator;
   }
 
-  /** Allocates the only control file that Aeron leaves sparse, before the first duty cycle. */
-  void allocateLossReport() {
+  /** Frees unused counters and allocates the sparse loss report, before the first duty cycle. */
+  void prepareControlFiles() {
+    counterPages = new CounterPageAllocator(context.countersManager());
     File report = LossReportUtil.file(context.aeronDirectoryName());
     allocate(report, 0, report.length(), 0);
   }
@@ -100,6 +103,9 @@ final class LogBufferAllocator implements LogFactory {
     try {
       allocate(file, 0, Math.min(HEAD_BYTES, endOfTerms), 0);
       allocate(file, endOfTerms, file.length(), 0);
+      if (counterPages != null && !counterPages.allocateAhead()) {
+        throw space.shortage(file.length());
+      }
     } catch (IllegalStateException e) {
       log.close();
       throw e;

@@ -160,7 +160,7 @@ final class MediaDriverLauncher {
       LogBufferAllocator logBuffers = LogBufferAllocator.install(context, space);
       MediaDriver driver = MediaDriver.launchEmbedded(context);
       try {
-        logBuffers.allocateLossReport();
+        logBuffers.prepareControlFiles();
         MediaDriverDirectories.restrictToOwner(directory);
         loop.start(driver.sharedAgentInvoker().agent());
         return new EmbeddedDriver(driver, settings, remotePeers, idle, loop, logBuffers);
