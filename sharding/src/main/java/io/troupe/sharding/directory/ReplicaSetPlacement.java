@@ -7,7 +7,11 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -63,7 +67,30 @@ final class ReplicaSetPlacement {
           new ReplicaSet(number.getAsInt(), PartitionRecord.first(chosen), false, List.of(), 0));
       loads.add(created.getLast());
     }
-    return created;
+    return withDistinctMasters(created, sites);
+  }
+
+  /**
+   * Reorders the members, because the first one becomes a new set's master. Among the OSDs with the
+   * fewest such roles, it takes the one that is in the fewest of the remaining sets.
+   */
+  private static List<ReplicaSet> withDistinctMasters(List<ReplicaSet> sets, SiteRule sites) {
+    Map<NodeId, Integer> roles = new HashMap<>();
+    Map<NodeId, Integer> remaining = new HashMap<>();
+    sets.forEach(set -> set.replicas().forEach(osd -> remaining.merge(osd, 1, Integer::sum)));
+    Comparator<NodeId> preference =
+        Comparator.comparing((NodeId osd) -> !sites.sites().isPrimary(sites.siteOf().apply(osd)))
+            .thenComparingInt(osd -> roles.getOrDefault(osd, 0))
+            .thenComparingInt(osd -> remaining.getOrDefault(osd, 0));
+    List<ReplicaSet> reordered = new ArrayList<>();
+    for (ReplicaSet set : sets) {
+      List<NodeId> members = new ArrayList<>(set.replicas());
+      Collections.swap(members, 0, members.indexOf(Collections.min(members, preference)));
+      roles.merge(members.getFirst(), 1, Integer::sum);
+      members.forEach(osd -> remaining.merge(osd, -1, Integer::sum));
+      reordered.add(set.keptBy(PartitionRecord.first(members)));
+    }
+    return reordered;
   }
 
   /**

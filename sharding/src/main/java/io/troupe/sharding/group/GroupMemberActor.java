@@ -130,6 +130,9 @@ final class GroupMemberActor {
     this.dirViewCache = ClusterViewCache.get(context.getSystem());
     this.group = new ReplicationGroupHandle(spec.id(), node, context.getSelf(), this.store);
     this.lease = new MasterElection(node, ThreadLocalRandom.current()::nextLong);
+    if (spec.defersFirstLease()) {
+      lease.deferFirstRequest();
+    }
     this.failoverLog = new GroupFailoverLogger(spec.id(), context.getLog());
     this.viewClosedAdapter =
         context.messageAdapter(

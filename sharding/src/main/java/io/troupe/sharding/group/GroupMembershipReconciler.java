@@ -5,6 +5,7 @@ import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.PendingLeadershipTransfers;
+import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.id.LeasedResourceId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
@@ -373,7 +374,10 @@ public final class GroupMembershipReconciler {
             startMode,
             known,
             groupAdapter.ranges(id),
-            lease);
+            lease,
+            startMode == ReplicationGroupSpec.StartMode.EMPTY
+                && ReplicaSet.ofLog(id) != 0
+                && !known.getFirst().equals(self));
     ActorRef<Command> me = context.getSelf();
     context.pipeToSelf(
         replicationGroupHost.join(spec, () -> me.tell(new Serving(id))),

@@ -36,6 +36,9 @@ final class MasterElection {
    */
   private static final Duration FOLLOWER_DELAY = Duration.ofSeconds(1);
 
+  /** Members learn of a new group up to a heartbeat apart. */
+  static final Duration FIRST_MASTER_DELAY = Duration.ofSeconds(2);
+
   private static final Duration CLOSE_RETRY_INTERVAL = Duration.ofMillis(500);
 
   /**
@@ -105,6 +108,7 @@ final class MasterElection {
 
   private LeaseGroupMembership view = LeaseGroupMembership.ALONE;
   private boolean viewStarted;
+  private boolean defersFirstRequest;
 
   /**
    * The members that have closed the earlier views, with the times by which their leases expire.
@@ -134,6 +138,11 @@ final class MasterElection {
   MasterElection(NodeId self, LongUnaryOperator random) {
     this.self = self;
     this.random = random;
+  }
+
+  /** Lets another member go first in the first view. */
+  void deferFirstRequest() {
+    defersFirstRequest = true;
   }
 
   /** Sets the distance to the other members, by which the waits for them grow. */
@@ -209,7 +218,11 @@ final class MasterElection {
     confirmAt = Instant.MAX;
     closeAt = Instant.MAX;
     if (members.contains(self)) {
-      if (number == 1) {
+      if (number == 1 && defersFirstRequest) {
+        defersFirstRequest = false;
+        viewStarted = true;
+        holdAt = now.plus(distance.extend(FIRST_MASTER_DELAY, 2));
+      } else if (number == 1) {
         startView(effects, now); // there is no earlier view to close
       } else if (first) {
         close(effects, now);

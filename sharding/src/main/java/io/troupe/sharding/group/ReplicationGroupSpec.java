@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  *     contact
  * @param ranges the keys that the group owns
  * @param lease the duration of the master's lease, which is renewed well before it expires
+ * @param defersFirstLease whether another member of this new group should become its first master
  */
 public record ReplicationGroupSpec(
     ReplicationGroupId id,
@@ -27,7 +28,8 @@ public record ReplicationGroupSpec(
     StartMode startMode,
     List<NodeId> known,
     GroupRanges ranges,
-    Duration lease) {
+    Duration lease,
+    boolean defersFirstLease) {
   /** How a node starts if it has no state of the group. */
   public enum StartMode {
     /** Bootstrap the group without data. */
@@ -40,6 +42,18 @@ public record ReplicationGroupSpec(
 
   public ReplicationGroupSpec {
     known = List.copyOf(known);
+  }
+
+  /** A member that requests the lease at once. */
+  public ReplicationGroupSpec(
+      ReplicationGroupId id,
+      String name,
+      LeasedResourceId cell,
+      StartMode startMode,
+      List<NodeId> known,
+      GroupRanges ranges,
+      Duration lease) {
+    this(id, name, cell, startMode, known, ranges, lease, false);
   }
 
   VoterConfiguration membership() {

@@ -401,4 +401,24 @@ class ReplicaSetPlacementTest {
         .extracting(s -> s.replicas().getLast())
         .containsExactly(node(5), node(3));
   }
+
+  @Test
+  void eachOsdBeginsAsTheMasterOfOneSet() {
+    for (int count = 3; count <= 7; count++) {
+      List<ReplicaSet> all =
+          ReplicaSetPlacement.missing(
+              SiteRule.NONE,
+              HostRule.NONE,
+              List.of(),
+              any -> true,
+              new Redundancy(3),
+              osds(count),
+              1);
+
+      assertThat(all)
+          .extracting(set -> set.keepers().members().getFirst())
+          .hasSize(count)
+          .doesNotHaveDuplicates();
+    }
+  }
 }

@@ -129,4 +129,17 @@ final class MasterElectionTest {
     assertThat(lease.tick(withMasterContact(false), NOW.plusSeconds(1)))
         .containsExactly(new MasterElection.Effect.Close(OTHER, 1));
   }
+
+  @Test
+  void aMemberOfANewGroupLetsAnotherGoFirst() {
+    lease.deferFirstRequest();
+    Instant due = NOW.plus(MasterElection.FIRST_MASTER_DELAY);
+
+    assertThat(lease.onMembershipCommitted(1, List.of(OTHER, SELF), NOW))
+        .noneMatch(MasterElection.Effect.Hold.class::isInstance);
+    assertThat(lease.tick(withMasterContact(false), due.minusMillis(1))).isEmpty();
+    assertThat(lease.tick(withMasterContact(false), due))
+        .singleElement()
+        .isInstanceOf(MasterElection.Effect.Hold.class);
+  }
 }
