@@ -189,7 +189,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
     } catch (RuntimeException | OutOfMemoryError e) {
       LOG.warn("segment={} event=not-sent cause=\"{}\"", name(), e.toString());
       for (NodeId m : ready) {
-        disk.flowControl().release(m, outgoingWrite.length());
+        disk.flowControl().release(m, outgoingWrite.length(), false);
         unsyncedWriteTracker.onReply(m, null);
         then.accept(m);
       }
@@ -204,7 +204,7 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
               .whenComplete(
                   (incarnation, why) -> {
                     sharedBuffer.release();
-                    disk.flowControl().release(m, outgoingWrite.length());
+                    disk.flowControl().release(m, outgoingWrite.length(), why == null);
                     unsyncedWriteTracker.onReply(m, why == null ? incarnation : null);
                     then.accept(m);
                   });

@@ -6,10 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
@@ -33,35 +30,16 @@ public final class ReplicationFlowControl {
    */
   static final long MAX_UNAWAITED_BYTES = 4 << 20;
 
-  private static final Duration MAX_WAIT = Duration.ofMillis(300);
+  private static final Duration MIN_WAIT = Duration.ofMillis(300);
+
+  /** A member is skipped if it is this many times slower than the fastest one. */
+  private static final int WAIT_FACTOR = 4;
 
   /** Other sets share the link to another site. */
   private static final Duration MAX_REMOTE_WAIT = Duration.ofSeconds(1);
 
-  private static final long BACKOFF_NANOS = Duration.ofSeconds(2).toNanos();
-
-  private static final class MemberWindow {
-    final Semaphore free = new Semaphore(MAX_WRITES_IN_FLIGHT);
-    final AtomicLong bytes = new AtomicLong();
-    volatile long backoffUntil = System.nanoTime();
-    private int withheld;
-
-    /** Keeps stalled members from taking all buffers, however many they are. */
-    synchronized void resize(boolean isCongested) {
-      if (isCongested) {
-        while (withheld < MAX_WRITES_IN_FLIGHT - MIN_WINDOW && free.tryAcquire()) {
-          withheld++;
-        }
-      } else if (withheld > 0) {
-        free.release(withheld);
-        withheld = 0;
-      }
-    }
-
-    synchronized int writesInFlight() {
-      return MAX_WRITES_IN_FLIGHT - withheld - free.availablePermits();
-    }
-  }
+  /** The longest wait if all members are slow. Writes time out soon after it. */
+  private static final Duration MAX_CONGESTED_WAIT = Duration.ofMillis(1_500);
 
   private final ReplicationBufferPool buffers;
 
@@ -73,7 +51,7 @@ public final class ReplicationFlowControl {
 
   private final AtomicInteger allWrites = new AtomicInteger();
 
-  private final Map<NodeId, MemberWindow> windows = new ConcurrentHashMap<>();
+  private final Map<NodeId, ReplicationWindow> windows = new ConcurrentHashMap<>();
 
   /** Sizes the buffers for a process with this much direct memory. */
   public ReplicationFlowControl(long directBytes) {
@@ -86,8 +64,8 @@ public final class ReplicationFlowControl {
     this.congestedWrites = count / 2;
   }
 
-  private MemberWindow of(NodeId member) {
-    return windows.computeIfAbsent(member, m -> new MemberWindow());
+  private ReplicationWindow of(NodeId member) {
+    return windows.computeIfAbsent(member, m -> new ReplicationWindow(System::nanoTime));
   }
 
   /**
@@ -102,15 +80,17 @@ public final class ReplicationFlowControl {
     List<NodeId> admitted = new ArrayList<>(members.size());
     int votes = 1;
     for (PeerSegmentClient.Member m : members) {
-      MemberWindow window = of(m.node());
-      window.resize(allWrites.get() >= congestedWrites);
+      ReplicationWindow window = of(m.node());
+      int maxWrites = allWrites.get() >= congestedWrites ? MIN_WINDOW : MAX_WRITES_IN_FLIGHT;
       boolean counts = m.isVoter() && m.isReachable();
       boolean isAwaited =
           !m.isRemote() || (counts && 2 * votes <= voters && !isLeftToHeal(m, members, hasMissed));
       if (isAwaited
-          ? acquire(window, m.isRemote() ? MAX_REMOTE_WAIT : MAX_WAIT)
-          : window.bytes.get() < MAX_UNAWAITED_BYTES && window.free.tryAcquire()) {
-        window.bytes.addAndGet(bytes);
+          ? window.tryAcquire(bytes, maxWrites, m.isRemote())
+              || window.acquire(
+                  bytes, maxWrites, m.isRemote(), m.isRemote() ? MAX_REMOTE_WAIT : maxWait(members))
+          : window.bytesInFlight() < MAX_UNAWAITED_BYTES
+              && window.tryAcquire(bytes, maxWrites, true)) {
         allWrites.incrementAndGet();
         admitted.add(m.node());
         votes += counts ? 1 : 0;
@@ -144,33 +124,27 @@ public final class ReplicationFlowControl {
     return voters;
   }
 
-  private static boolean acquire(MemberWindow window, Duration maxWait) {
-    if (window.free.tryAcquire()) {
-      return true;
-    }
-    if (System.nanoTime() - window.backoffUntil < 0) {
-      return false;
-    }
-    try {
-      if (window.free.tryAcquire(maxWait.toNanos(), TimeUnit.NANOSECONDS)) {
-        return true;
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    window.backoffUntil = System.nanoTime() + BACKOFF_NANOS;
-    return false;
+  /**
+   * If even the fastest member is slow, the links are full, and a resend would only add to that.
+   */
+  private Duration maxWait(List<PeerSegmentClient.Member> members) {
+    long fastest =
+        members.stream()
+            .filter(m -> m.isReachable() && !m.isRemote())
+            .mapToLong(m -> of(m.node()).delayNanos())
+            .min()
+            .orElse(0);
+    return Duration.ofNanos(
+        Math.clamp(WAIT_FACTOR * fastest, MIN_WAIT.toNanos(), MAX_CONGESTED_WAIT.toNanos()));
   }
 
   int writesInFlight(NodeId member) {
     return of(member).writesInFlight();
   }
 
-  void release(NodeId member, long bytes) {
-    MemberWindow window = of(member);
-    window.bytes.addAndGet(-bytes);
+  void release(NodeId member, long bytes, boolean isStored) {
     allWrites.decrementAndGet();
-    window.free.release();
+    of(member).release(bytes, isStored);
   }
 
   /** The buffers for the admitted writes. */

@@ -444,7 +444,8 @@ final class BlockMap {
   }
 
   /** Grows the map to the given number of blocks; new ones are holes. */
-  private void growTo(int blocks) {
+  /** Appends holes. Call it before setting many blocks, or each of them copies the arrays. */
+  void growTo(int blocks) {
     int old = locations.length;
     if (blocks > old) {
       locations = Arrays.copyOf(locations, blocks);

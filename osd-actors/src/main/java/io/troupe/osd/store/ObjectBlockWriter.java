@@ -283,6 +283,7 @@ final class ObjectBlockWriter {
       maps.changed(object, map);
     }
     for (AllocatedChunk b : placed) {
+      map.growTo(b.first() + b.extent().blocks());
       for (int k = 0; k < b.extent().blocks(); k++) {
         if (map.isStored(b.first() + k)) {
           maps.replaced(map.location(b.first() + k));

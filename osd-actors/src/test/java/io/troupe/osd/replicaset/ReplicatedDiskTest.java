@@ -178,7 +178,8 @@ class ReplicatedDiskTest {
     fakeMembers.isCRemote = true;
     ReplicationFlowControl flowControl = new ReplicationFlowControl(1L << 30);
     for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
-      assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, m -> false)).contains(B);
+      var unused =
+          flowControl.admit(fakeMembers.members(), 1 << 20, C::equals); // fills both windows
     }
 
     assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, C::equals)).isEmpty();
