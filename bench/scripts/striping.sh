@@ -124,7 +124,8 @@ if [ "$streams" ]; then
     exit
 fi
 echo "${figures[*]}" | awk -v n="$osds" '{printf "width 1: write %s, read %s MiB/s; width %d: write %s, read %s; gain %.2f %.2f\n", $1, $2, n, $3, $4, $3/$1, $4/$2}'
-echo "${figures[*]}" | awk -v n="$osds" '{
+echo "${figures[*]}" | awk -v n="$osds" -v mbit="$mbit" '{
     printf "{\"benchmark\": \"striping\", \"MiB_per_s\": {\"1\": {\"write\": %s, \"read\": %s}, \"%d\": {\"write\": %s, \"read\": %s}},\n", $1, $2, n, $3, $4
-    printf " \"ratios\": {\"write gain\": %f, \"read gain\": %f}}\n", $3/$1, $4/$2
+    printf " \"ratios\": {\"write gain\": %f, \"read gain\": %f,", $3/$1, $4/$2
+    printf " \"write at width 1 / link\": %f}}\n", $1 * 8 * 1.048576 / mbit
 }' >"$json"

@@ -1,5 +1,7 @@
 package io.troupe.bench.engines;
 
+import com.typesafe.config.ConfigRenderOptions;
+import com.typesafe.config.ConfigValueFactory;
 import io.troupe.bench.report.BenchRunOptions;
 import io.troupe.bench.report.BenchTempDirectory;
 import io.troupe.bench.report.BenchmarkReport;
@@ -49,6 +51,21 @@ final class DataSetScalingRun {
         .computeIfAbsent(line.name(), n -> new LinkedHashMap<>())
         .computeIfAbsent(engine.label(), e -> new ArrayList<>())
         .add(new SvgLineChart.Point(records, line.value()));
+  }
+
+  /** Returns the speed of Troupe divided by that of RocksDB, at the last size. */
+  String json() {
+    Map<String, Double> ratios = new LinkedHashMap<>();
+    curves.forEach(
+        (name, engineCurves) -> {
+          var ours = engineCurves.get(BenchEngineKind.TROUPE.label());
+          var theirs = engineCurves.get(BenchEngineKind.ROCKSDB.label());
+          if (ours != null && theirs != null) {
+            ratios.put(name, theirs.getLast().y() / ours.getLast().y());
+          }
+        });
+    return ConfigValueFactory.fromAnyRef(Map.of("benchmark", "engines", "ratios", ratios))
+        .render(ConfigRenderOptions.concise());
   }
 
   String svg() {

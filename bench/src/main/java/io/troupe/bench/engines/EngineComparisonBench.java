@@ -87,6 +87,10 @@ public final class EngineComparisonBench implements Callable<Integer> {
       description = "an option for each workload's JVM, for example for a profiler")
   private List<String> jvmOptions = List.of();
 
+  /** Passed by {@code bin/bench floors}; the load takes nearly all of the time anyway. */
+  @Option(names = "--only", hidden = true)
+  List<String> ignored = new ArrayList<>();
+
   @Override
   public Integer call() throws Exception {
     List<BenchEngineKind> selectedEngines = selectedEngines();
@@ -136,6 +140,7 @@ public final class EngineComparisonBench implements Callable<Integer> {
       System.err.println("engines: " + failure.get());
       return 1;
     }
+    options.write(curves.json());
     Path chartFile = svg;
     if (chartFile != null) {
       Files.writeString(chartFile, curves.svg());
