@@ -1,5 +1,7 @@
 package io.troupe.testkit;
 
+import java.time.Duration;
+
 /** The network between one machine and the others. It loses, delays and duplicates messages. */
 public final class SimNetworkLink {
   /**
@@ -15,6 +17,9 @@ public final class SimNetworkLink {
       int lostOf50, int duplicatedOf50, int lateOneIn, int lateMillis, int slowMillis) {
     public static final Profile LOSSY = new Profile(1, 1, 60, 1_500, 30);
     public static final Profile RELIABLE = LOSSY.withoutFaults();
+
+    /** Every message takes 100 µs. */
+    public static final Profile IN_ORDER = new Profile(0, 0, 0, 0, 0);
 
     public Profile withoutFaults() {
       return new Profile(0, 0, 0, 0, slowMillis);
@@ -56,14 +61,18 @@ public final class SimNetworkLink {
   }
 
   public void send(boolean mayDuplicate, Runnable arrives) {
+    Runnable unlessCut =
+        () -> {
+          if (!isCut()) {
+            arrives.run();
+          }
+        };
+    if (profile.equals(Profile.IN_ORDER)) {
+      events.after(Duration.ofNanos(100_000), unlessCut);
+      return;
+    }
     for (int i = copies(mayDuplicate); i > 0; i--) {
-      events.within(
-          maxDelayMillis(),
-          () -> {
-            if (!isCut()) {
-              arrives.run();
-            }
-          });
+      events.within(maxDelayMillis(), unlessCut);
     }
   }
 

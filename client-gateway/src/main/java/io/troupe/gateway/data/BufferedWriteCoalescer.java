@@ -194,6 +194,26 @@ final class BufferedWriteCoalescer {
     open.content().writesRecovered(truncateEpoch, latestSizeBytes, lastWriteTime);
   }
 
+  /** Applies a truncate that cuts at most the tail. */
+  void truncate(long sizeBytes, FileTime time) {
+    lastWriteTime = isAfterLastWrite(time) ? time : lastWriteTime;
+    latestSizeBytes = sizeBytes;
+    buffer.setLatest(sizeBytes, lastWriteTime);
+    buffer.tail().filter(tail -> tail.end() > sizeBytes).ifPresent(tail -> cut(tail, sizeBytes));
+  }
+
+  private void cut(Extent tail, long end) {
+    if (end <= tail.offset) {
+      buffer.removeTail();
+      release(tail);
+      tail.copy.close();
+    } else {
+      tail.window.release(tail.end() - end);
+      tail.lengthBytes = (int) (end - tail.offset);
+      tail.copy.entry().truncate(tail.lengthBytes);
+    }
+  }
+
   /** Halves a queued extent. */
   void split(Extent extent) {
     WriteMemoryBudget.Copy copy = extent.copy.split();

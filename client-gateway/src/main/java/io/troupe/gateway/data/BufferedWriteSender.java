@@ -150,6 +150,26 @@ final class BufferedWriteSender {
     return isAdded;
   }
 
+  /**
+   * Changes the size; returns false, with nothing changed, if that would cut more than the tail.
+   */
+  boolean truncate(long sizeBytes) {
+    Optional<Extent> tail = buffer.tail();
+    if (sizeBytes < tail.map(e -> e.sizeBeforeBytes).orElse(content.sizeBytes())
+        || !acceptsWrites(leases.leaseGeneration(inode), content.target())) {
+      return false;
+    }
+    FileTime time = content.truncateLocally(sizeBytes, writeBack.time());
+    // A successor must find the smaller size before the shorter data.
+    writeBack.rolledBack(open);
+    smallFile.setLatest(sizeBytes, time);
+    extents.truncate(sizeBytes, time);
+    updateReportLimit();
+    pump();
+    tail.ifPresent(e -> e.window.takeWaiting(false).forEach(Runnable::run));
+    return true;
+  }
+
   private boolean acceptsWrites(long currentGeneration, FileWriteState.Target target) {
     return error.isEmpty()
         && !writeBack.isClosed()

@@ -59,7 +59,7 @@ final class CachedLayout {
     writtenBytes = Math.max(writtenBytes, endOffset);
   }
 
-  void writesLost() {
+  void forgetWrites() {
     writtenBytes = 0;
   }
 
@@ -73,6 +73,10 @@ final class CachedLayout {
     if (version == xlocs.version()) {
       fencedFromBytes = Math.min(fencedFromBytes, toObjectEnd(fromBytes));
     }
+  }
+
+  void unfenced() {
+    fencedFromBytes = Long.MAX_VALUE;
   }
 
   private long toObjectEnd(long bytes) {

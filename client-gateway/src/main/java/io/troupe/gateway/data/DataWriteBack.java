@@ -55,6 +55,7 @@ public final class DataWriteBack {
   // Insertion order keeps simulations repeatable.
   private final Map<OsdId, OsdDirtyDataLimit> windows = new LinkedHashMap<>();
   private final Set<BufferedWriteSender> lingering = new LinkedHashSet<>();
+  private final WriterReadCache readCache = new WriterReadCache(this::exclusiveSince);
   private boolean isLingerTimerSet;
 
   private volatile Optional<WriteJournal> journal = Optional.empty();
@@ -101,10 +102,41 @@ public final class DataWriteBack {
     rollbacks.rolledBack(open.file().inode(), open.content()::written);
   }
 
+  /** Identifies the current period of exclusive access to the file; 0 if there is none. */
+  public long exclusiveSince(OpenInode open) {
+    long inode = open.file().inode();
+    return mayBuffer(inode) ? leases.soleWriterSince(inode) : 0;
+  }
+
+  /** Reads from the file, including the buffered writes. */
+  public CompletionStage<Result<Integer>> read(
+      OpenInode open, long offset, MemorySegment destination) {
+    return readCache.read(
+        open,
+        offset,
+        destination,
+        () ->
+            open.beforeRead(
+                offset, destination.byteSize(), () -> content.read(open, offset, destination)));
+  }
+
+  /**
+   * Sets the size as a buffered write would, if no server has to discard anything.
+   *
+   * @return false, with nothing changed, if the MRC must truncate the file
+   */
+  public boolean tryTruncate(OpenInode open, long sizeBytes) {
+    return sizeBytes <= Attributes.MAX_SIZE_BYTES
+        && open.content().mayTruncateLocally(exclusiveSince(open), sizeBytes)
+        && content.growth().space().isPlaced(open, sizeBytes)
+        && open.sender(this).truncate(sizeBytes);
+  }
+
   // ---- writes
 
   /** Writes the whole segment, or fails with its own error or that of an earlier buffered write. */
   public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
+
     if (!isEnabled || offset > Attributes.MAX_SIZE_BYTES - source.byteSize()) {
       return writeThrough(open, offset, source);
     }
@@ -196,6 +228,7 @@ public final class DataWriteBack {
     if (!sender.add(journal.orElseThrow(), target, write.offset(), ranges, write.source())) {
       return false;
     }
+    readCache.written(open, write.offset(), write.source().data());
     write.done().complete(Result.ok(write.length()));
     sender.pump();
     if (sender.hasTail()) {
@@ -294,6 +327,7 @@ public final class DataWriteBack {
   /** To be called about once a second. */
   public void tick(Iterable<OpenInode> files) {
     journal.ifPresent(WriteJournal::trim);
+    readCache.dropClosedFiles();
     // Timers end with their actor system, which a reconnect replaces.
     sendLingering();
     files.forEach(open -> open.sender().ifPresent(BufferedWriteSender::endPause));
@@ -318,7 +352,7 @@ public final class DataWriteBack {
   }
 
   OsdDirtyDataLimit window(OsdId osd) {
-    return windows.computeIfAbsent(osd.store(), o -> new OsdDirtyDataLimit());
+    return windows.computeIfAbsent(osd.store(), o -> new OsdDirtyDataLimit(o.isSet()));
   }
 
   boolean mayBuffer(long inode) {

@@ -8,6 +8,7 @@ import io.troupe.actors.directory.ClusterFeature;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.ReplicaSet;
+import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -122,6 +123,20 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
   /** One full member makes a replica set refuse writes, unless that member is offline. */
   boolean hasFreeSpace(OsdId osd, long bytes) {
     return disksOf(osd).allMatch(service -> service.record().freeBytes() >= bytes);
+  }
+
+  /**
+   * Whether a master sends each write to several other hosts, which divides its link's speed.
+   * Between sites, all masters would share the link.
+   */
+  boolean fansOut(OsdId osd) {
+    return disksOf(osd)
+            .filter(disk -> !cluster.topology().isRemote(disk.record().node()))
+            .flatMap(disk -> disk.record().stream().stream())
+            .map(StreamEndpoint::hostId)
+            .distinct()
+            .count()
+        > 2;
   }
 
   private Stream<RegisteredNode> disksOf(OsdId osd) {

@@ -145,7 +145,7 @@ public final class FileFlusher {
     return new OpenInode(file, d, closedFileLosses, new FileEnvironment(mrc, file.inode()), rules);
   }
 
-  private record FileEnvironment(MetadataRpcClient mrc, long inode)
+  record FileEnvironment(MetadataRpcClient mrc, long inode)
       implements FlushStateMachine.Environment {
     @Override
     public boolean syncsLater() {

@@ -93,6 +93,10 @@ public final class FileWriteState {
   private final DirtyFileSizeFlag mark = new DirtyFileSizeFlag();
   private int writesInFlight;
   private long writesDone;
+  private long unbufferedChanges;
+
+  /** See {@link #markEmptyBeyondSize}. */
+  private long emptyBeyondSizeSince;
 
   /** The highest end offset of the writes in flight. */
   private long inFlightEndOffset;
@@ -412,6 +416,10 @@ public final class FileWriteState {
       touch(now);
       writesDone++;
     }
+    if (!succeeded) {
+      emptyBeyondSizeSince = 0;
+    }
+    unbufferedChanges++;
     writesInFlight--;
     if (writesInFlight == 0) {
       inFlightEndOffset = 0;
@@ -432,9 +440,13 @@ public final class FileWriteState {
    * client follows only one. Ignores a time far ahead, which was set manually or by a wrong clock.
    */
   private FileTime afterLastChange(FileTime now) {
-    return now.compareTo(changedAt) > 0 || changedAt.seconds() - now.seconds() > MAX_DRIFT_SECONDS
+    return after(writtenAt, after(changedAt, now));
+  }
+
+  private static FileTime after(FileTime last, FileTime now) {
+    return now.compareTo(last) > 0 || last.seconds() - now.seconds() > MAX_DRIFT_SECONDS
         ? now
-        : FileTime.of(changedAt.toInstant().plusNanos(1));
+        : FileTime.of(last.toInstant().plusNanos(1));
   }
 
   /** Returns the latest ctime that the MRC has returned. */
@@ -454,13 +466,19 @@ public final class FileWriteState {
     return writesDone;
   }
 
+  /** Counts the synchronous writes, also failed ones, and the local truncates. */
+  long unbufferedChanges() {
+    return unbufferedChanges;
+  }
+
   /**
    * Records that an OSD has lost writes. Writes in flight fail too, because that OSD may already
    * have acknowledged a part of them.
    */
   void recordLoss() {
     logged.lost(++losses);
-    layout.writesLost();
+    emptyBeyondSizeSince = 0;
+    layout.forgetWrites();
     target = newTarget();
   }
 
@@ -578,6 +596,46 @@ public final class FileWriteState {
   public long beginTruncate() {
     truncatesInFlight++;
     return writtenBytes();
+  }
+
+  /**
+   * Records that no OSD has data beyond the size, as a failed write or a dead client can leave it.
+   *
+   * @param exclusiveSince identifies the exclusive access for which this stays true
+   */
+  public void markEmptyBeyondSize(long exclusiveSince) {
+    emptyBeyondSizeSince = exclusiveSince;
+  }
+
+  /** Whether only buffered writes can lie beyond the new size, and the MRC has no larger size. */
+  boolean mayTruncateLocally(long exclusiveSince, long newSizeBytes) {
+    // A report of the extended size would leave these writes out of the gapless length.
+    boolean hidesWrites =
+        newSizeBytes > sizeBytes
+            && sizeBytes > confirmedBytes
+            && writtenRuns.gaplessFrom(sizeBytes) <= confirmedBytes;
+    return exclusiveSince != 0
+        && !hidesWrites
+        && exclusiveSince == emptyBeyondSizeSince
+        && truncatesInFlight == 0
+        && writesInFlight == 0
+        && target.ready()
+        && newSizeBytes >= reportableBytes();
+  }
+
+  /** Changes the size within the truncate epoch, and returns the new modification time. */
+  FileTime truncateLocally(long newSizeBytes, FileTime now) {
+    if (newSizeBytes < sizeBytes) {
+      writtenRuns.truncate(newSizeBytes);
+      layout.forgetWrites();
+    }
+    sizeUnreported |= newSizeBytes != sizeBytes;
+    sizeBytes = newSizeBytes;
+    writesDone++;
+    unbufferedChanges++;
+    touch(now);
+    publish();
+    return mtime;
   }
 
   /** Ends a truncate, whatever its outcome. */

@@ -31,12 +31,26 @@ public record LayoutGrowthClient(
     Supplier<CompletionStage<Result<Long>>> volumeFreeBytes) {
   private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** A new span costs a few fsyncs, which a smaller file would not win back. */
+  private static final long MIN_STRIPED_BYTES = 4 << 20;
+
+  private enum Purpose {
+    EXTEND,
+    /** Places the unwritten objects again, because an OSD is filling up. */
+    LEAVE,
+    /** The same for speed alone, so a failure must fail no write. */
+    STRIPE
+  }
+
   /** The requests of one open file. */
   static final class State {
     private Optional<CompletionStage<Result<Done>>> inFlight = Optional.empty();
 
     /** The next span is requested when less than this is left. */
     private long leadBytes = Long.MAX_VALUE;
+
+    private final SaturatedWriterDetector writer = new SaturatedWriterDetector();
+    private boolean hasTriedStriping;
 
     /** No request that is merely a precaution is sent until then. */
     private OptionalLong pausedUntilNanos = OptionalLong.empty();
@@ -62,13 +76,48 @@ public record LayoutGrowthClient(
     }
     long placed = file.layout().writableBytes();
     if (meetsFillingOsd(file, offset, end)) {
-      var unused = request(open, end, true);
+      var unused = request(open, end, Purpose.LEAVE);
+    } else if (state.writer.isSaturated()
+        && offset >= MIN_STRIPED_BYTES
+        && mayStripeEarly(open)
+        && space.fansOut(layout.osdOf(0))) {
+      state.hasTriedStriping = true;
+      var unused = request(open, placed, Purpose.STRIPE);
     } else if (placed - end < Math.min(state.leadBytes, placed / 4)
         && placed < Attributes.MAX_SIZE_BYTES) {
-      var unused = request(open, placed + 1, false);
+      var unused = request(open, placed + 1, Purpose.EXTEND);
     }
     // A reply that came at once has outdated the caller's layout.
     return space.isPlaced(open, end) && file.target().xlocs().version() == layout.version();
+  }
+
+  private static boolean mayStripeEarly(OpenInode open) {
+    ReplicaLocationList layout = open.content().target().xlocs();
+    return !open.growth().hasTriedStriping
+        && layout.spans().isEmpty()
+        && layout.osds().size() == 1
+        && layout.osdOf(0).isSet();
+  }
+
+  /**
+   * Runs a write. If a sequential writer keeps waiting for one replica set, {@link #admits} ends
+   * the first span early, so that several masters share the sending of the copies.
+   */
+  public <T> CompletionStage<Result<T>> timed(
+      OpenInode open, long bytes, Supplier<CompletionStage<Result<T>>> write) {
+    if (!mayStripeEarly(open)) {
+      return write.get();
+    }
+    long startNanos = timer.nanos();
+    long sizeBefore = open.content().sizeBytes();
+    return write
+        .get()
+        .whenComplete(
+            (result, _) -> {
+              if (result instanceof Result.Ok<T> && open.content().sizeBytes() > sizeBefore) {
+                open.growth().writer.written(bytes, startNanos, timer.nanos());
+              }
+            });
   }
 
   /**
@@ -106,7 +155,7 @@ public record LayoutGrowthClient(
     return space.isPlaced(open, end)
         ? done()
         : then(
-            open.growth().inFlight.orElseGet(() -> request(open, end, false)),
+            open.growth().inFlight.orElseGet(() -> request(open, end, Purpose.EXTEND)),
             _ -> extend(open, end));
   }
 
@@ -145,10 +194,11 @@ public record LayoutGrowthClient(
     return open.growth()
         .inFlight
         .map(other -> other.thenCompose(_ -> leaveFullOsd(open, end)))
-        .orElseGet(() -> request(open, end, true));
+        .orElseGet(() -> request(open, end, Purpose.LEAVE));
   }
 
-  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, boolean releases) {
+  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, Purpose purpose) {
+    boolean releases = purpose != Purpose.EXTEND;
     FileWriteState file = open.content();
     State state = open.growth();
     int version = file.target().xlocs().version();
@@ -178,6 +228,10 @@ public record LayoutGrowthClient(
           }
           if (releases || result instanceof Result.Failed<Done>) {
             state.pausedUntilNanos = OptionalLong.of(timer.nanos() + PAUSE_NANOS);
+          }
+          if (purpose == Purpose.STRIPE && reply instanceof Result.Failed<?>) {
+            file.layout().unfenced(); // if the File has set a fence, the OSD reports it
+            result = Result.ok(Done.DONE);
           }
           state.inFlight = Optional.empty();
           ended.complete(result);

@@ -33,9 +33,26 @@ final class OsdDirtyDataLimit {
   /** What writers may add above the limit. The last write that was admitted may overdraw it. */
   private long creditBytes;
 
+  /** How far the rate of a burst, and that under load, may differ from each other. */
+  private final int margin;
+
+  /**
+   * A set's master acknowledges a burst before the copies take their share of the links. Writers
+   * therefore fill only half of its limit, or their writes would miss their deadlines and be
+   * resent. A single write may take twice the limit, because a synchronous one would leave the
+   * links idle.
+   */
+  OsdDirtyDataLimit(boolean isReplicaSet) {
+    margin = isReplicaSet ? 2 : 1;
+  }
+
+  private boolean isAtLimit() {
+    return usedBytes >= Math.max(limitBytes / margin, Math.min(limitBytes, INITIAL_BYTES));
+  }
+
   /** Whether a write of that size may be buffered at all, at the measured rate. */
   boolean admits(long bytes) {
-    return bytes <= limitBytes;
+    return bytes <= Math.min(MAX_BYTES, margin * limitBytes);
   }
 
   /**
@@ -60,11 +77,11 @@ final class OsdDirtyDataLimit {
   }
 
   private boolean isFull() {
-    return usedBytes >= limitBytes && creditBytes <= 0;
+    return isAtLimit() && creditBytes <= 0;
   }
 
   void add(long bytes) {
-    creditBytes = usedBytes >= limitBytes ? creditBytes - bytes : 0;
+    creditBytes = isAtLimit() ? creditBytes - bytes : 0;
     usedBytes += bytes;
   }
 
@@ -76,7 +93,7 @@ final class OsdDirtyDataLimit {
   /** Frees the share of a write that the OSD has acknowledged. */
   void acknowledged(long bytes) {
     usedBytes -= bytes;
-    creditBytes = usedBytes >= limitBytes ? creditBytes + bytes / 2 : 0;
+    creditBytes = isAtLimit() ? creditBytes + bytes / 2 : 0;
   }
 
   long usedBytes() {
@@ -89,7 +106,10 @@ final class OsdDirtyDataLimit {
     limitBytes =
         nanos > DRAIN_NANOS
             ? Math.min(limitBytes, estimate)
-            : Math.clamp(Math.min(estimate, MAX_EXTRAPOLATION * bytes), limitBytes, MAX_BYTES);
+            : Math.clamp(
+                Math.min(estimate, margin * MAX_EXTRAPOLATION * bytes),
+                limitBytes,
+                margin * MAX_BYTES);
   }
 
   /** The OSD has failed a write. Writes are synchronous until one of them has succeeded. */

@@ -1,5 +1,6 @@
 package io.troupe.gateway.data;
 
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.OsdId;
 import io.troupe.gateway.journal.WriteJournalEntry;
 import java.util.ArrayList;
@@ -43,6 +44,11 @@ final class SmallFileUnsyncedWrites {
     isComplete = false;
     writes.forEach(write -> write.copy().close());
     writes.clear();
+  }
+
+  /** Records the file's size and time in the journal entries. */
+  void setLatest(long sizeBytes, FileTime mtime) {
+    writes.forEach(write -> write.copy().entry().setLatest(sizeBytes, mtime));
   }
 
   long lastNumber() {

@@ -1,5 +1,6 @@
 package io.troupe.gateway.data;
 
+import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.journal.WriteJournalEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -132,6 +133,16 @@ final class WriteBuffer {
 
   Optional<Extent> tail() {
     return Optional.ofNullable(tail);
+  }
+
+  void removeTail() {
+    tail().ifPresent(all::remove);
+    tail = null;
+  }
+
+  /** Records the file's size and time in the journal entries of all extents. */
+  void setLatest(long sizeBytes, FileTime mtime) {
+    all.forEach(extent -> extent.copy.entry().setLatest(sizeBytes, mtime));
   }
 
   long nextSequence() {

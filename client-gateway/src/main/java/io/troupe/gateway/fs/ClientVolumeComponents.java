@@ -259,7 +259,11 @@ final class ClientVolumeComponents {
             new ClosedFileSyncer(files, flush, mrc),
             space,
             memory,
-            attributes::clearPrivileges);
+            attributes,
+            () ->
+                mrc.syncsLater()
+                    && !cluster.has(volume, VolumeFeature.QUOTAS)
+                    && !cluster.has(volume, VolumeFeature.AUDIT));
 
     this.names = new ListAndRenameOperations(volume, mrc, reads, changes, files, opener, calls);
     this.locks =

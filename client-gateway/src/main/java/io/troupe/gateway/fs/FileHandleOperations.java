@@ -3,6 +3,7 @@ package io.troupe.gateway.fs;
 import static io.troupe.actors.ask.AsyncResultCombinators.allOf;
 import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import static io.troupe.actors.ask.AsyncResultCombinators.failed;
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
@@ -30,8 +31,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +40,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements the operations of {@link InodeFileSystem} that take a file handle.
  *
- * @param clearPrivileges asks the MRC to clear a file's privileges
+ * @param mayBufferTruncates false if the MRC must see each truncate, for quotas, the audit log or
+ *     durability
  */
 record FileHandleOperations(
     OpenFileTable files,
@@ -50,7 +52,8 @@ record FileHandleOperations(
     ClosedFileSyncer closedFiles,
     FileAllocationQueries space,
     WriteMemoryBudget memory,
-    LongFunction<CompletionStage<Result<Attributes>>> clearPrivileges) {
+    InodeAttributeOperations attributes,
+    BooleanSupplier mayBufferTruncates) {
   private static final Logger LOG = LoggerFactory.getLogger(FileHandleOperations.class);
 
   /**
@@ -83,8 +86,7 @@ record FileHandleOperations(
     if (offset < 0 || destination.byteSize() > MAX_TRANSFER_BYTES) {
       return tooLarge(destination);
     }
-    return open.beforeRead(
-        offset, destination.byteSize(), () -> content.read(open, offset, destination));
+    return writeBack.read(open, offset, destination);
   }
 
   CompletionStage<Result<Integer>> write(
@@ -104,11 +106,18 @@ record FileHandleOperations(
         open,
         clearsPrivileges,
         () ->
-            switch (mode) {
-              case BACK -> writeBack.write(open, offset, source);
-              case THROUGH -> writeBack.writeThrough(open, offset, source);
-              case BEFORE_SYNC -> writeBack.writeBeforeSync(open, offset, source);
-            });
+            content
+                .growth()
+                .timed(open, source.byteSize(), () -> store(open, offset, source, mode)));
+  }
+
+  private CompletionStage<Result<Integer>> store(
+      OpenInode open, long offset, MemorySegment source, WriteMode mode) {
+    return switch (mode) {
+      case BACK -> writeBack.write(open, offset, source);
+      case THROUGH -> writeBack.writeThrough(open, offset, source);
+      case BEFORE_SYNC -> writeBack.writeBeforeSync(open, offset, source);
+    };
   }
 
   /**
@@ -141,10 +150,10 @@ record FileHandleOperations(
       return tooLarge(source);
     }
     syncIfMemoryLow(open);
+    Supplier<CompletionStage<Result<Long>>> append =
+        () -> open.beforeChange(() -> content.append(open, source, idempotency));
     return withoutPrivileges(
-        open,
-        clearsPrivileges,
-        () -> open.beforeChange(() -> content.append(open, source, idempotency)));
+        open, clearsPrivileges, () -> content.growth().timed(open, source.byteSize(), append));
   }
 
   /**
@@ -156,7 +165,7 @@ record FileHandleOperations(
     if (!clear || !open.content().requestPrivilegeClear()) {
       return write.get();
     }
-    return then(clearPrivileges.apply(open.file().inode()), cleared -> write.get());
+    return then(attributes.clearPrivileges(open.file().inode()), cleared -> write.get());
   }
 
   CompletionStage<Result<Done>> allocate(
@@ -188,6 +197,25 @@ record FileHandleOperations(
             keepsSize
                 ? content.quotaVoucherClient().preallocate(open, end)
                 : open.beforeChange(() -> content.extendTo(open, end)));
+  }
+
+  CompletionStage<Result<Attributes>> truncate(
+      long inode, long sizeBytes, boolean isByWriter, IdempotencyRecord idempotency) {
+    OpenInode open = files.ofInode(inode);
+    if (open == null || !isByWriter || idempotency.before().isPresent()) {
+      return opener.truncate(inode, sizeBytes, idempotency);
+    }
+    if (mayBufferTruncates.getAsBoolean() && writeBack.tryTruncate(open, sizeBytes)) {
+      return attributes.get(inode);
+    }
+    long exclusiveSince = writeBack.exclusiveSince(open);
+
+    return map(
+        opener.truncate(inode, sizeBytes, idempotency),
+        truncated -> {
+          open.content().markEmptyBeyondSize(exclusiveSince);
+          return truncated;
+        });
   }
 
   CompletionStage<Result<Done>> punch(

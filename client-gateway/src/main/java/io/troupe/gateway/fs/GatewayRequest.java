@@ -82,7 +82,8 @@ sealed interface GatewayRequest<T> {
 
   record RemoveXattr(long inode, Name name) implements InodeChange<Done> {}
 
-  record Truncate(long inode, long sizeBytes) implements InodeChange<Attributes> {}
+  record Truncate(long inode, long sizeBytes, boolean isByWriter)
+      implements InodeChange<Attributes> {}
 
   record OpenTruncated(long inode) implements InodeChange<OpenedFile> {}
 

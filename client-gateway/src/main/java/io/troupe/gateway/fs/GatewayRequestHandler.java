@@ -142,7 +142,9 @@ record GatewayRequestHandler(
       case GatewayRequest.RemoveXattr c ->
           router.change(c.inode(), change(() -> parts.xattrs.remove(c.inode(), c.name())));
       case GatewayRequest.Truncate c ->
-          onTruncate(c.inode(), () -> parts.opener.truncate(c.inode(), c.sizeBytes(), memo));
+          onTruncate(
+              c.inode(),
+              () -> parts.calls.truncate(c.inode(), c.sizeBytes(), c.isByWriter(), memo));
       case GatewayRequest.OpenTruncated c ->
           onTruncate(c.inode(), () -> opened(parts.opener.open(c.inode(), true)));
     };

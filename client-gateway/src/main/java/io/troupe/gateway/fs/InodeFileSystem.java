@@ -141,6 +141,14 @@ public interface InodeFileSystem {
   CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes);
 
   /**
+   * Like {@link #truncate}, for a caller that has the file open for writing. The change may be
+   * buffered like a {@link #write}, so that only an fsync makes it durable.
+   */
+  default CompletionStage<Result<Attributes>> truncateOpenFile(long inode, long sizeBytes) {
+    return truncate(inode, sizeBytes);
+  }
+
+  /**
    * Opens a regular file. The caller must check permissions.
    *
    * @param truncate whether to truncate the file to zero before returning

@@ -503,7 +503,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    return change(new GatewayRequest.Truncate(inode, sizeBytes));
+    return change(new GatewayRequest.Truncate(inode, sizeBytes, false));
+  }
+
+  @Override
+  public CompletionStage<Result<Attributes>> truncateOpenFile(long inode, long sizeBytes) {
+    return change(new GatewayRequest.Truncate(inode, sizeBytes, true));
   }
 
   // ---- file data

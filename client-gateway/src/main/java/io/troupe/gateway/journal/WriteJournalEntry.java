@@ -142,6 +142,11 @@ public final class WriteJournalEntry {
     setLength(lengthBytes + (int) bytes.byteSize());
   }
 
+  /** Keeps only the first bytes of the data. */
+  public void truncate(int bytes) {
+    setLength(Math.min(bytes, lengthBytes));
+  }
+
   private void setLength(int bytes) {
     lengthBytes = bytes;
     INT.setRelease(record, LENGTH, bytes);

@@ -153,7 +153,7 @@ public final class FileOpener implements WriteBackOpenCounts {
                 outcome ->
                     switch (outcome) {
                       case CreateOutcome.Buffered(AttributesAndLayout file) ->
-                          toHandle(file, since);
+                          toHandleOfNewFile(file, since);
                       case CreateOutcome.AlreadyApplied(long inode) -> open(inode, false);
                       case CreateOutcome.NotBuffered _ when idempotency.before().isPresent() ->
                           createResent(
@@ -279,9 +279,10 @@ public final class FileOpener implements WriteBackOpenCounts {
               CreateFileReply created = result.orThrow();
               if (created.created()) {
                 clock.onReply(requestedAt, created.file().attributes().ctime());
+                return toHandleOfNewFile(created.file(), since);
               }
               long inode = created.file().attributes().inode();
-              if (created.created() || (!truncate && created.file().xlocs().isEmpty())) {
+              if (!truncate && created.file().xlocs().isEmpty()) {
                 return toHandle(created.file(), since);
               }
               // Unlike a create, a describe makes the MRC fetch the size from the file's sole
@@ -378,6 +379,17 @@ public final class FileOpener implements WriteBackOpenCounts {
           }
           return toHandle(result.orThrow(), since);
         });
+  }
+
+  private CompletionStage<Result<Opened>> toHandleOfNewFile(AttributesAndLayout d, long since) {
+    long inode = d.attributes().inode();
+    long exclusiveSince = mrc.aloneSince(inode);
+    CompletionStage<Result<Opened>> opened = toHandle(d, since);
+    OpenInode open = openFileTable.ofInode(inode);
+    if (open != null && open.opens() == 1) {
+      open.content().markEmptyBeyondSize(exclusiveSince);
+    }
+    return opened;
   }
 
   private CompletionStage<Result<Opened>> toHandle(AttributesAndLayout d, long since) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class OsdDirtyDataLimitTest {
   private static final long WRITE = 8 << 10;
   private static final long BACKLOG = 8 << 20;
-  private final OsdDirtyDataLimit limit = new OsdDirtyDataLimit();
+  private final OsdDirtyDataLimit limit = new OsdDirtyDataLimit(false);
 
   /** Fills the largest window, and then lets the OSD become slow. */
   @BeforeEach
@@ -58,5 +58,16 @@ class OsdDirtyDataLimitTest {
     while (!limit.waitIfFull(() -> {})) {
       limit.add(WRITE);
     }
+  }
+
+  @Test
+  void aReplicaSetGetsHalfOfWhatItHasTakenInABurst() {
+    OsdDirtyDataLimit set = new OsdDirtyDataLimit(true);
+    set.measured(1 << 20, Duration.ofMillis(100).toNanos());
+
+    set.add((2 << 20) - 1);
+    assertThat(set.waitIfFull(() -> {})).isFalse();
+    set.add(1);
+    assertThat(set.waitIfFull(() -> {})).isTrue();
   }
 }

@@ -1,6 +1,7 @@
 package io.troupe.fuse.cache;
 
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -20,10 +21,17 @@ final class KernelFileSizeLowerBound {
    *
    * @param dropsPages whether the cached last page may have zeros in place of the new data
    */
-  record Raise(long sizeBytes, boolean dropsPages, int truncateEpoch) {}
+  record Raise(long sizeBytes, boolean dropsPages, int truncates) {}
 
   private @Nullable Attributes baseline;
   private int truncateEpoch;
+
+  /** Also counts the buffered truncates, which keep the epoch. */
+  private int truncates;
+
+  /** Attributes with an earlier ctime predate a buffered truncate. */
+  private FileTime truncatedAt = FileTime.EPOCH;
+
   private boolean isPaused;
   private long pausedAtNanos;
 
@@ -35,12 +43,18 @@ final class KernelFileSizeLowerBound {
 
   private int writer;
   private long writerEnd;
+  private long writtenEnd;
   private long wanted;
   private long sent;
   private long entryLimit = Long.MAX_VALUE;
 
   /** The kernel has these attributes, or applies them unconditionally. */
   void reset(Attributes a) {
+    if (a.truncateEpoch() == truncateEpoch
+        && a.sizeBytes() < Math.max(Math.max(confirmed, wanted), writtenEnd)) {
+      forgetSizes();
+      truncatedAt = a.ctime();
+    }
     adopt(a);
     confirmed = a.sizeBytes();
   }
@@ -48,13 +62,20 @@ final class KernelFileSizeLowerBound {
   private void adopt(Attributes a) {
     if (a.truncateEpoch() != truncateEpoch) {
       truncateEpoch = a.truncateEpoch();
-      confirmed = 0;
-      cachedEnd = 0;
-      writerEnd = 0;
-      wanted = 0;
-      sent = 0;
+      truncatedAt = FileTime.EPOCH;
+      forgetSizes();
     }
     baseline = a;
+  }
+
+  private void forgetSizes() {
+    truncates++;
+    confirmed = 0;
+    cachedEnd = 0;
+    writerEnd = 0;
+    writtenEnd = 0;
+    wanted = 0;
+    sent = 0;
   }
 
   /**
@@ -65,6 +86,7 @@ final class KernelFileSizeLowerBound {
    * @param isCached whether the page cache has received the data at the right offset
    */
   void written(int thread, long offset, long end, boolean isCached) {
+    writtenEnd = Math.max(writtenEnd, end);
     if (thread != 0) {
       if (thread != writer) {
         // Extending writes hold the inode lock, so the previous one has finished.
@@ -92,7 +114,8 @@ final class KernelFileSizeLowerBound {
 
   /** Whether a GETATTR reply with these attributes has to wait for the {@link #nextRaise}. */
   boolean needsRaise(Attributes a, int thread, boolean isStat, long nowNanos) {
-    if (a.truncateEpoch() < truncateEpoch) {
+    if (a.truncateEpoch() < truncateEpoch
+        || (a.truncateEpoch() == truncateEpoch && a.ctime().compareTo(truncatedAt) < 0)) {
       return false;
     }
     if (!matchesBaseline(a)) {
@@ -121,12 +144,12 @@ final class KernelFileSizeLowerBound {
   }
 
   Raise nextRaise() {
-    return new Raise(wanted, wanted > Math.max(confirmed, cachedEnd), truncateEpoch);
+    return new Raise(wanted, wanted > Math.max(confirmed, cachedEnd), truncates);
   }
 
   /** Returns the size to send, or 0 if the raise is obsolete. */
   long begin(Raise raise) {
-    if (raise.truncateEpoch() != truncateEpoch || raise.sizeBytes() <= confirmed) {
+    if (raise.truncates() != truncates || raise.sizeBytes() <= confirmed) {
       return 0;
     }
     sent = raise.sizeBytes();
@@ -134,7 +157,7 @@ final class KernelFileSizeLowerBound {
   }
 
   void finish(Raise raise) {
-    if (raise.truncateEpoch() == truncateEpoch) {
+    if (raise.truncates() == truncates) {
       confirmed = Math.max(confirmed, raise.sizeBytes());
     }
   }

@@ -127,7 +127,13 @@ final class FuseSetAttrHandler implements FuseOpcodeHandler {
     long inode = r.nodeId();
     int thread = r.pid();
     if (byHandle) {
-      return session.fs().truncate(inode, size);
+      long handle = FuseSetAttrRequest.handle(r.memory(), r.body());
+      return AsyncResultCombinators.map(
+          session.fs().truncateOpenFile(inode, size),
+          truncated -> {
+            session.handover().written(handle);
+            return truncated;
+          });
     }
     IdempotencyRecord idempotency = IdempotencyRecord.ofCall();
     return session

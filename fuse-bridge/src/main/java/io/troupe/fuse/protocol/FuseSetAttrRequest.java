@@ -37,6 +37,10 @@ public final class FuseSetAttrRequest {
     return StructFieldAccess.u32(s, at);
   }
 
+  public static long handle(MemorySegment s, long at) {
+    return StructFieldAccess.u64(s, at + 8);
+  }
+
   public static long size(MemorySegment s, long at) {
     return StructFieldAccess.u64(s, at + 16);
   }

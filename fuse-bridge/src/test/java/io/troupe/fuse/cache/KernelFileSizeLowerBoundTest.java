@@ -78,4 +78,20 @@ final class KernelFileSizeLowerBoundTest {
     assertThat(bound.begin(bound.nextRaise())).isEqualTo(20);
     assertThat(bound.entrySize(20)).isEqualTo(20);
   }
+
+  @Test
+  void aBufferedTruncateCancelsRaisesWithinItsEpoch() {
+    bound.written(WRITER, 10, 300, true);
+    assertThat(bound.needsRaise(file(300, 0), READER, true, 0)).isTrue();
+    KernelFileSizeLowerBound.Raise raise = bound.nextRaise();
+    FileTime later = new FileTime(1, 0);
+    Attributes truncated = file(100, 0).withTimes(later, later, later);
+
+    bound.reset(truncated);
+
+    assertThat(bound.begin(raise)).isZero();
+    assertThat(bound.needsRaise(file(300, 0), READER, true, 0)).isFalse();
+    assertThat(bound.needsRaise(truncated.withSize(150, 0), WRITER, true, 0)).isTrue();
+    assertThat(bound.nextRaise().sizeBytes()).isEqualTo(150);
+  }
 }

@@ -77,6 +77,7 @@ final class ClusterSim
   record Counts(int calls, int errors, int fsyncs, int faults, long moments, long nanos) {}
 
   final SimEventLoop events;
+  final DataBeforeMetadataCheck nameOrder;
   final ClusterSimSafetyRules rules;
   final ClusterSimSettings settings;
   final ClusterSimScenario scenario;
@@ -137,6 +138,7 @@ final class ClusterSim
       Function<SimEventLoop, ClusterSimScenario> draw)
       throws IOException {
     this.events = new SimEventLoop(seed);
+    this.nameOrder = new DataBeforeMetadataCheck(events);
     this.settings = settings;
     this.seemsFull = settings.hasShortSpans() && seed % 5 == 0;
     this.sites = new SimSites(events);

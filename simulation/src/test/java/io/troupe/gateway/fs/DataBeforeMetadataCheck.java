@@ -38,7 +38,7 @@ final class DataBeforeMetadataCheck {
         if (change instanceof BufferedMetadataChange.Make made) {
           created.add(made.inode());
         } else if (change instanceof BufferedMetadataChange.ReportSize report
-            && report.sizeBytes() > 0
+            && report.sizeBytes() > report.gaplessFrom().orElse(0L) // else it ends in a hole
             && report.truncateEpoch() == 0
             && created.contains(report.inode())
             && !acknowledged.contains(report.inode())) {

@@ -56,6 +56,9 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
 
   long throwsUntilNanos;
 
+  /** The longest chain of requests in which each was sent after the reply to the one before. */
+  long roundTrips;
+
   private boolean isAlive = true;
   private boolean isConnected = true;
   private long pausedUntilNanos;
@@ -66,7 +69,7 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
     this.cluster = cluster;
     this.events = cluster.events;
     this.link = link;
-    this.nameOrder = new DataBeforeMetadataCheck(events);
+    this.nameOrder = cluster.nameOrder;
   }
 
   boolean isAlive() {
@@ -158,10 +161,16 @@ final class SimClientTransport extends StubClusterRpcClient implements ObjectIo,
   }
 
   private <T> ActorRef<Result<T>> replyTo(int fromSite, CompletableFuture<Result<T>> answer) {
+    long depth = roundTrips + 1;
     return SimActorRefs.to(
         result -> {
           events.trace("    reply", result);
-          receive(fromSite, () -> answer.complete(result));
+          receive(
+              fromSite,
+              () -> {
+                roundTrips = Math.max(roundTrips, depth);
+                answer.complete(result);
+              });
         });
   }
 

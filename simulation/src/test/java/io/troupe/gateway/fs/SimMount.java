@@ -314,6 +314,11 @@ final class SimMount implements OuterCache {
                 : h);
   }
 
+  /** See {@link SimClientTransport#roundTrips}. */
+  long roundTrips() {
+    return server.ports.roundTrips;
+  }
+
   void released(long handle) {
     handles.remove(handle);
   }
