@@ -60,7 +60,8 @@ final class JvmCommandLine {
     if (cache.isPresent()) {
       if (subcommand.equals("node")) {
         words.add("-XX:CompileCommand=quiet");
-        for (String library : List.of("java", "jdk", "sun", "scala", "org", "com/typesafe")) {
+        for (String library :
+            List.of("java", "jdk", "sun", "scala", "org/apache", "com/typesafe")) {
           words.add("-XX:CompileCommand=CompileThresholdScaling," + library + "/*.*,8.0");
         }
       }

@@ -75,10 +75,6 @@ final class CachedLayout {
     }
   }
 
-  void unfenced() {
-    fencedFromBytes = Long.MAX_VALUE;
-  }
-
   private long toObjectEnd(long bytes) {
     long objectBytes = xlocs.striping().objectSizeBytes();
     return Math.ceilDiv(bytes, objectBytes) * objectBytes;

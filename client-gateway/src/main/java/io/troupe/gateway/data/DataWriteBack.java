@@ -136,7 +136,6 @@ public final class DataWriteBack {
 
   /** Writes the whole segment, or fails with its own error or that of an earlier buffered write. */
   public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
-
     if (!isEnabled || offset > Attributes.MAX_SIZE_BYTES - source.byteSize()) {
       return writeThrough(open, offset, source);
     }

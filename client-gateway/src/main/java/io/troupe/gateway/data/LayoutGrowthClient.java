@@ -34,14 +34,6 @@ public record LayoutGrowthClient(
   /** A new span costs a few fsyncs, which a smaller file would not win back. */
   private static final long MIN_STRIPED_BYTES = 4 << 20;
 
-  private enum Purpose {
-    EXTEND,
-    /** Places the unwritten objects again, because an OSD is filling up. */
-    LEAVE,
-    /** The same for speed alone, so a failure must fail no write. */
-    STRIPE
-  }
-
   /** The requests of one open file. */
   static final class State {
     private Optional<CompletionStage<Result<Done>>> inFlight = Optional.empty();
@@ -76,16 +68,16 @@ public record LayoutGrowthClient(
     }
     long placed = file.layout().writableBytes();
     if (meetsFillingOsd(file, offset, end)) {
-      var unused = request(open, end, Purpose.LEAVE);
+      var unused = request(open, end, true);
     } else if (state.writer.isSaturated()
         && offset >= MIN_STRIPED_BYTES
         && mayStripeEarly(open)
         && space.fansOut(layout.osdOf(0))) {
       state.hasTriedStriping = true;
-      var unused = request(open, placed, Purpose.STRIPE);
+      var unused = request(open, placed, true);
     } else if (placed - end < Math.min(state.leadBytes, placed / 4)
         && placed < Attributes.MAX_SIZE_BYTES) {
-      var unused = request(open, placed + 1, Purpose.EXTEND);
+      var unused = request(open, placed + 1, false);
     }
     // A reply that came at once has outdated the caller's layout.
     return space.isPlaced(open, end) && file.target().xlocs().version() == layout.version();
@@ -155,7 +147,7 @@ public record LayoutGrowthClient(
     return space.isPlaced(open, end)
         ? done()
         : then(
-            open.growth().inFlight.orElseGet(() -> request(open, end, Purpose.EXTEND)),
+            open.growth().inFlight.orElseGet(() -> request(open, end, false)),
             _ -> extend(open, end));
   }
 
@@ -194,11 +186,10 @@ public record LayoutGrowthClient(
     return open.growth()
         .inFlight
         .map(other -> other.thenCompose(_ -> leaveFullOsd(open, end)))
-        .orElseGet(() -> request(open, end, Purpose.LEAVE));
+        .orElseGet(() -> request(open, end, true));
   }
 
-  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, Purpose purpose) {
-    boolean releases = purpose != Purpose.EXTEND;
+  private CompletionStage<Result<Done>> request(OpenInode open, long wanted, boolean releases) {
     FileWriteState file = open.content();
     State state = open.growth();
     int version = file.target().xlocs().version();
@@ -229,10 +220,7 @@ public record LayoutGrowthClient(
           if (releases || result instanceof Result.Failed<Done>) {
             state.pausedUntilNanos = OptionalLong.of(timer.nanos() + PAUSE_NANOS);
           }
-          if (purpose == Purpose.STRIPE && reply instanceof Result.Failed<?>) {
-            file.layout().unfenced(); // if the File has set a fence, the OSD reports it
-            result = Result.ok(Done.DONE);
-          }
+
           state.inFlight = Optional.empty();
           ended.complete(result);
         });

@@ -34,7 +34,7 @@ final class OsdDirtyDataLimit {
   private long creditBytes;
 
   /** How far the rate of a burst, and that under load, may differ from each other. */
-  private final int margin;
+  private final long margin;
 
   /**
    * A set's master acknowledges a burst before the copies take their share of the links. Writers
@@ -52,7 +52,8 @@ final class OsdDirtyDataLimit {
 
   /** Whether a write of that size may be buffered at all, at the measured rate. */
   boolean admits(long bytes) {
-    return bytes <= Math.min(MAX_BYTES, margin * limitBytes);
+    return bytes
+        <= Math.min(MAX_BYTES, limitBytes > INITIAL_BYTES ? margin * limitBytes : limitBytes);
   }
 
   /**
@@ -107,9 +108,7 @@ final class OsdDirtyDataLimit {
         nanos > DRAIN_NANOS
             ? Math.min(limitBytes, estimate)
             : Math.clamp(
-                Math.min(estimate, margin * MAX_EXTRAPOLATION * bytes),
-                limitBytes,
-                margin * MAX_BYTES);
+                Math.min(estimate, MAX_EXTRAPOLATION * bytes), limitBytes, margin * MAX_BYTES);
   }
 
   /** The OSD has failed a write. Writes are synchronous until one of them has succeeded. */

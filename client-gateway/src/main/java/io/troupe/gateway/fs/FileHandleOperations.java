@@ -102,20 +102,20 @@ record FileHandleOperations(
       return tooLarge(source);
     }
     syncIfMemoryLow(open);
-    return withoutPrivileges(
-        open,
-        clearsPrivileges,
-        () ->
-            content
-                .growth()
-                .timed(open, source.byteSize(), () -> store(open, offset, source, mode)));
+    return withoutPrivileges(open, clearsPrivileges, () -> store(open, offset, source, mode));
   }
 
   private CompletionStage<Result<Integer>> store(
       OpenInode open, long offset, MemorySegment source, WriteMode mode) {
     return switch (mode) {
-      case BACK -> writeBack.write(open, offset, source);
-      case THROUGH -> writeBack.writeThrough(open, offset, source);
+      case BACK ->
+          content
+              .growth()
+              .timed(open, source.byteSize(), () -> writeBack.write(open, offset, source));
+      case THROUGH ->
+          content
+              .growth()
+              .timed(open, source.byteSize(), () -> writeBack.writeThrough(open, offset, source));
       case BEFORE_SYNC -> writeBack.writeBeforeSync(open, offset, source);
     };
   }

@@ -30,7 +30,6 @@ import io.troupe.gateway.fs.SimTimer;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.StubClusterRpcClient;
-import io.troupe.mrc.volume.SimActorRefs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.Test;
 
@@ -92,11 +92,11 @@ final class EarlyStripingTest {
     @Override
     public <T> CompletionStage<Result<T>> askFile(
         FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
-      CompletableFuture<Result<T>> answer = new CompletableFuture<>();
-      FileCommand.Grow grow = (FileCommand.Grow) command.apply(SimActorRefs.to(answer::complete));
+      TestInbox<Result<T>> inbox = TestInbox.create();
+      FileCommand.Grow grow = (FileCommand.Grow) command.apply(inbox.getRef());
       requests.add(grow);
-      timer.after(Duration.ofMillis(1), () -> grow.replyTo().tell(reply));
-      return answer;
+      grow.replyTo().tell(reply);
+      return timer.delayed(Duration.ofMillis(1), inbox.receiveMessage());
     }
   }
 
@@ -155,16 +155,19 @@ final class EarlyStripingTest {
   void aWriterBehindAFullLinkReleasesTheRestOfItsFirstSpan() {
     append(30, MIB, 200);
 
-    assertThat(requests).hasSize(1).allMatch(r -> r.releases() && r.writtenBytes() == 4 * MIB);
+    assertThat(requests).hasSize(1).allMatch(r -> r.releases() && r.writtenBytes() == 4L * MIB);
     assertThat(open.content().target().xlocs()).isEqualTo(reply.orThrow());
   }
 
   @Test
-  void aRefusalFailsNoWriteAndIsNotRepeated() {
-    reply = Result.failed(Errno.ENOSPC);
+  void afterAFailureNoWritePassesThePossibleFence() {
+    reply = Result.failed(Errno.EIO);
+    append(4, MIB, 200);
+    assertThat(growth.admits(open, 4L * MIB, 5L * MIB)).isFalse();
 
-    append(30, MIB, 200);
+    await(timer.delayed(Duration.ofSeconds(2), Result.ok(0)));
 
+    assertThat(growth.admits(open, 4L * MIB, 5L * MIB)).isFalse();
     assertThat(requests).hasSize(1);
   }
 

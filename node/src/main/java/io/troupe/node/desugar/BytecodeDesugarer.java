@@ -29,11 +29,11 @@ public final class BytecodeDesugarer {
   public static void main(String[] args) throws IOException {
     try (FileSystem jar = FileSystems.newFileSystem(Path.of(args[0]))) {
       Map<String, byte[]> classes = new TreeMap<>();
-      try (Stream<Path> files =
-          Stream.concat(
-              Files.walk(jar.getPath("io/troupe")), Files.walk(jar.getPath("org/apache/pekko")))) {
-        for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
-          classes.put(file.toString(), Files.readAllBytes(file));
+      for (String root : List.of("io/troupe", "org/apache/pekko")) {
+        try (Stream<Path> files = Files.walk(jar.getPath(root))) {
+          for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
+            classes.put(file.toString(), Files.readAllBytes(file));
+          }
         }
       }
       for (Map.Entry<String, byte[]> changed : rewrite(classes).entrySet()) {

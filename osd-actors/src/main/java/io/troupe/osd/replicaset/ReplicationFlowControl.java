@@ -38,9 +38,6 @@ public final class ReplicationFlowControl {
   /** Other sets share the link to another site. */
   private static final Duration MAX_REMOTE_WAIT = Duration.ofSeconds(1);
 
-  /** The longest wait if all members are slow. Writes time out soon after it. */
-  private static final Duration MAX_CONGESTED_WAIT = Duration.ofMillis(1_500);
-
   private final ReplicationBufferPool buffers;
 
   /**
@@ -135,7 +132,8 @@ public final class ReplicationFlowControl {
             .min()
             .orElse(0);
     return Duration.ofNanos(
-        Math.clamp(WAIT_FACTOR * fastest, MIN_WAIT.toNanos(), MAX_CONGESTED_WAIT.toNanos()));
+        Math.clamp(
+            WAIT_FACTOR * fastest, MIN_WAIT.toNanos(), ReplicationWindow.MAX_WAIT.toNanos()));
   }
 
   int writesInFlight(NodeId member) {

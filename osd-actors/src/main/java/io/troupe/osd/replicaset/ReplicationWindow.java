@@ -18,8 +18,8 @@ final class ReplicationWindow {
 
   private static final long BACKOFF_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** A writer stops extending its wait after this time, because its client has a deadline. */
-  private static final long MAX_DRAIN_NANOS = Duration.ofSeconds(1).toNanos();
+  /** The longest wait for room, because the client's write has a deadline. */
+  static final Duration MAX_WAIT = Duration.ofMillis(1_500);
 
   private final LongSupplier nanos;
 
@@ -66,9 +66,9 @@ final class ReplicationWindow {
         Thread.currentThread().interrupt();
         return false;
       }
-      if (replies != before
-          && now - start < MAX_DRAIN_NANOS) { // a long queue takes several replies to drain
-        deadline = nanos.getAsLong() + maxWait.toNanos();
+      if (replies != before) { // a long queue takes several replies to drain
+        deadline =
+            start + Math.min(MAX_WAIT.toNanos(), nanos.getAsLong() - start + maxWait.toNanos());
       }
     }
     return true;

@@ -443,7 +443,6 @@ final class BlockMap {
     }
   }
 
-  /** Grows the map to the given number of blocks; new ones are holes. */
   /** Appends holes. Call it before setting many blocks, or each of them copies the arrays. */
   void growTo(int blocks) {
     int old = locations.length;

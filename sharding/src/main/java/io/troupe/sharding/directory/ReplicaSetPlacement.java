@@ -7,7 +7,6 @@ import io.troupe.actors.directory.ReplicaSet;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.NodeId;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +25,8 @@ import java.util.stream.Collectors;
 final class ReplicaSetPlacement {
   /** The sets of one policy and redundancy leave a tenth of their numbers to later ones. */
   private static final int MAX_SETS_PER_FREE_NUMBER = 9;
+
+  private static final int MAX_REASSIGNMENTS = 2;
 
   private ReplicaSetPlacement() {}
 
@@ -71,26 +72,42 @@ final class ReplicaSetPlacement {
   }
 
   /**
-   * Reorders the members, because the first one becomes a new set's master. Among the OSDs with the
-   * fewest such roles, it takes the one that is in the fewest of the remaining sets.
+   * Reorders the members, because the first one becomes a new set's master. A set that finds no OSD
+   * without such a role keeps its order, and is left to the {@link MasterBalancer}.
    */
   private static List<ReplicaSet> withDistinctMasters(List<ReplicaSet> sets, SiteRule sites) {
-    Map<NodeId, Integer> roles = new HashMap<>();
-    Map<NodeId, Integer> remaining = new HashMap<>();
-    sets.forEach(set -> set.replicas().forEach(osd -> remaining.merge(osd, 1, Integer::sum)));
-    Comparator<NodeId> preference =
-        Comparator.comparing((NodeId osd) -> !sites.sites().isPrimary(sites.siteOf().apply(osd)))
-            .thenComparingInt(osd -> roles.getOrDefault(osd, 0))
-            .thenComparingInt(osd -> remaining.getOrDefault(osd, 0));
-    List<ReplicaSet> reordered = new ArrayList<>();
-    for (ReplicaSet set : sets) {
-      List<NodeId> members = new ArrayList<>(set.replicas());
-      Collections.swap(members, 0, members.indexOf(Collections.min(members, preference)));
-      roles.merge(members.getFirst(), 1, Integer::sum);
-      members.forEach(osd -> remaining.merge(osd, -1, Integer::sum));
-      reordered.add(set.keptBy(PartitionRecord.first(members)));
+    Predicate<NodeId> mayLead = osd -> sites.sites().isPrimary(sites.siteOf().apply(osd));
+    Map<NodeId, ReplicaSet> led = new HashMap<>();
+    sets.forEach(set -> assignMaster(set, led, mayLead, MAX_REASSIGNMENTS));
+    return sets.stream()
+        .map(
+            set -> {
+              Comparator<NodeId> masterFirst =
+                  Comparator.comparing(osd -> !set.equals(led.get(osd)));
+              return set.keptBy(
+                  PartitionRecord.first(set.replicas().stream().sorted(masterFirst).toList()));
+            })
+        .toList();
+  }
+
+  /** Finds a member without a role, or one whose set can take another master. */
+  private static boolean assignMaster(
+      ReplicaSet set, Map<NodeId, ReplicaSet> led, Predicate<NodeId> mayLead, int depth) {
+    List<NodeId> candidates =
+        set.replicas().stream()
+            .filter(mayLead)
+            .sorted(Comparator.comparing(led::containsKey))
+            .toList();
+    for (NodeId osd : candidates) {
+      ReplicaSet other = led.get(osd);
+      if (other == null
+          || (depth > 0
+              && assignMaster(other, led, mayLead.and(n -> !candidates.contains(n)), depth - 1))) {
+        led.put(osd, set);
+        return true;
+      }
     }
-    return reordered;
+    return false;
   }
 
   /**

@@ -375,7 +375,7 @@ public final class GroupMembershipReconciler {
             known,
             groupAdapter.ranges(id),
             lease,
-            startMode == ReplicationGroupSpec.StartMode.EMPTY
+            startMode == ReplicationGroupSpec.StartMode.ADOPTING
                 && ReplicaSet.ofLog(id) != 0
                 && !known.getFirst().equals(self));
     ActorRef<Command> me = context.getSelf();
