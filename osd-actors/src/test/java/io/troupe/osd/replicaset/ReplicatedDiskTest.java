@@ -177,9 +177,12 @@ class ReplicatedDiskTest {
   void aSlowNearMemberMakesWritersWaitOnlyForARemoteOneThatHasAllWrites() {
     fakeMembers.isCRemote = true;
     ReplicationFlowControl flowControl = new ReplicationFlowControl(1L << 30);
+    var onlyC = fakeMembers.members().stream().filter(PeerSegmentClient.Member::isRemote).toList();
+    assertThat(flowControl.admit(onlyC, ReplicationFlowControl.MAX_UNAWAITED_BYTES, m -> false))
+        .containsExactly(C);
+    // Small writes, because the window for large ones depends on their age.
     for (int i = 0; i < ReplicationFlowControl.MAX_WRITES_IN_FLIGHT; i++) {
-      var unused =
-          flowControl.admit(fakeMembers.members(), 1 << 20, C::equals); // fills both windows
+      assertThat(flowControl.admit(fakeMembers.members(), BLOCK, m -> false)).contains(B);
     }
 
     assertThat(flowControl.admit(fakeMembers.members(), 1 << 20, C::equals)).isEmpty();
