@@ -25,6 +25,7 @@ public final class WalWriter implements AutoCloseable {
   private static final int WRITE_OUT_BYTES = 1 << 20;
 
   private static final int PAGE_BYTES = 4096;
+  private static final byte[] ZERO_PAGE = new byte[PAGE_BYTES];
 
   /**
    * The log counts as frequently synced below this many bytes per sync. Syncing metadata costs an
@@ -107,13 +108,17 @@ public final class WalWriter implements AutoCloseable {
     }
   }
 
-  /** Appends a frame whose last batch is {@code lastSequence}. Call {@link #ensure} first. */
+  /**
+   * Appends a frame whose last batch is {@code lastSequence}. Call {@link #ensure} first. The
+   * buffer may be overwritten beyond its limit.
+   */
   public void append(ByteBuffer frame, long lastSequence) throws IOException {
     int bytes = frame.remaining();
     if (position + bytes > end) {
       throw new IllegalStateException(
           "a frame of " + bytes + " bytes does not fit in the log segment");
     }
+    padNewPage(frame);
     try {
       segment.file().write(position, frame);
     } catch (NoSpaceException e) {
@@ -129,6 +134,22 @@ public final class WalWriter implements AutoCloseable {
       int whole = position & -PAGE_BYTES; // the last page will be written again
       segment.file().writeOut(writtenOut, whole - writtenOut);
       writtenOut = whole;
+    }
+  }
+
+  /**
+   * Extends the first write to a page of a filled segment with zeros, as far as the buffer allows.
+   * If the page has left the page cache, Linux would otherwise read it from the disk first.
+   */
+  private void padNewPage(ByteBuffer frame) {
+    int frameEnd = position + frame.remaining();
+    int padding = -frameEnd & (PAGE_BYTES - 1);
+    int limit = frame.limit();
+    if (segment.filled()
+        && (frameEnd & -PAGE_BYTES) >= position
+        && frameEnd + padding <= segment.bytes()
+        && limit + padding <= frame.capacity()) {
+      frame.limit(limit + padding).put(limit, ZERO_PAGE, 0, padding);
     }
   }
 

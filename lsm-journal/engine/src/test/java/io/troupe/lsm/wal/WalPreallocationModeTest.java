@@ -25,7 +25,7 @@ class WalPreallocationModeTest {
       byte[] operation = new byte[FRAME_BYTES - 52];
       WriteBatchCodec.write(
           operation, 0, 0, LsmEntryType.PUT, new byte[1], new byte[operation.length - 12]);
-      ByteBuffer frame = ByteBuffer.allocateDirect(FRAME_BYTES);
+      ByteBuffer frame = ByteBuffer.allocateDirect(2 * FRAME_BYTES);
       wal.ensure(FRAME_BYTES);
       WalFormat.begin(frame, wal.salt(), ++last, wal.durable(), wal.start(), 1, 0);
       WalFormat.batch(frame, 1);
@@ -108,6 +108,25 @@ class WalPreallocationModeTest {
       assertThat(disk.bytes(WalFormat.fileName(again.number()))).hasSize(SEGMENT_BYTES);
       again.file().close();
     }
+  }
+
+  @Test
+  void aFrameOverwritesTheRestOfANewPage() throws IOException {
+    try (var pool = new WalSegmentPool(disk, SEGMENT_BYTES, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, SEGMENT_BYTES, 0), 0)) {
+      String name = WalFormat.fileName(wal.segment());
+      int pageEnd = 4 * 4096;
+      try (var file = disk.open(name)) {
+        file.write(pageEnd - 1, ByteBuffer.allocateDirect(2).putShort(0, (short) 0x0707));
+      }
+
+      append(wal, pool, 1, 1);
+
+      assertThat(disk.bytes(name)[pageEnd - 1]).isZero();
+      assertThat(disk.bytes(name)[pageEnd]).isEqualTo((byte) 7);
+      append(wal, pool, 1, 1);
+    }
+    assertThat(readable()).isEqualTo(2);
   }
 
   @Test
