@@ -169,7 +169,7 @@ final class FrameAssembler implements FragmentHandler {
     }
     boolean checksumMatches;
     try {
-      checksumMatches = ObjectStreamFrameHeader.checksum(p.into) == p.frame.payloadChecksum();
+      checksumMatches = p.frame.matches(p.into);
     } catch (RuntimeException e) {
       p.payloadReceiver.unusable(String.valueOf(e.getMessage()));
       return;

@@ -48,5 +48,10 @@ interface FrameSink {
     return 0;
   }
 
+  /** Whether the stream runs within TLS, in both directions. */
+  default boolean isTls() {
+    return false;
+  }
+
   void close();
 }

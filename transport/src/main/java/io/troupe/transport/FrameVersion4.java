@@ -102,11 +102,11 @@ final class FrameVersion4 {
     }
   }
 
-  static ObjectStreamFrameHeader decode(ByteBuffer in) {
+  static ObjectStreamFrameHeader decode(int version, ByteBuffer in) {
     int length = in.getInt();
     int checksum = in.getInt();
     return new ObjectStreamFrameHeader(
-        NUMBER, in.getLong(), in.getLong(), body(in), length, checksum);
+        version, in.getLong(), in.getLong(), body(in), length, checksum);
   }
 
   private static FrameBody body(ByteBuffer in) {

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -31,8 +32,14 @@ record ObjectStreamFrameHeader(
     int payloadChecksum) {
   static final int BYTES = 112;
 
-  /** The newest version. */
+  /** The newest version that any stream may use. */
   static final int VERSION = FrameVersion4.NUMBER;
+
+  /**
+   * Version 4 without the payload's checksum. An OSD chooses it within TLS, which detects any
+   * damage.
+   */
+  static final int VERSION_IN_TLS = 5;
 
   /** The maximum payload size, which is that of the largest object. */
   static final int MAX_PAYLOAD = ObjectExtent.MAX_BYTES;
@@ -50,8 +57,21 @@ record ObjectStreamFrameHeader(
 
   static ObjectStreamFrameHeader of(
       int version, long connection, long correlation, FrameBody body, MemorySegment payload) {
+    if (payload.byteSize() > 0) {
+      // Inaccessible memory must fail before a stream has part of the frame.
+      byte unused = payload.get(ValueLayout.JAVA_BYTE, 0);
+    }
     return new ObjectStreamFrameHeader(
-        version, connection, correlation, body, (int) payload.byteSize(), checksum(payload));
+        version,
+        connection,
+        correlation,
+        body,
+        (int) payload.byteSize(),
+        version == VERSION_IN_TLS ? 0 : checksum(payload));
+  }
+
+  boolean matches(MemorySegment payload) {
+    return version == VERSION_IN_TLS || checksum(payload) == payloadChecksum;
   }
 
   static ObjectStreamFrameHeader control(int version, long connection, FrameBody body) {
@@ -60,7 +80,7 @@ record ObjectStreamFrameHeader(
 
   static ObjectStreamFrameHeader hello(
       long connection, long client, long number, int replyStream, MemorySegment greeting) {
-    FrameBody hello = new FrameBody.Hello(client, number, replyStream, VERSION);
+    FrameBody hello = new FrameBody.Hello(client, number, replyStream, VERSION_IN_TLS);
     return of(FrameVersion3.NUMBER, connection, 0, hello, greeting);
   }
 
@@ -150,7 +170,7 @@ record ObjectStreamFrameHeader(
           "a frame of " + available + " bytes, which is shorter than a header");
     }
     int version = in.getByte(at);
-    if (version < FrameVersion3.NUMBER || version > VERSION) {
+    if (version < FrameVersion3.NUMBER || version > VERSION_IN_TLS) {
       throw new IllegalArgumentException(
           "a frame of version " + version + ": the peer runs an incompatible release of Troupe");
     }
@@ -163,7 +183,7 @@ record ObjectStreamFrameHeader(
     ObjectStreamFrameHeader frame =
         version == FrameVersion3.NUMBER
             ? FrameVersion3.decode(fields)
-            : FrameVersion4.decode(fields);
+            : FrameVersion4.decode(version, fields);
     FrameValidator.check(frame.body, frame.payloadLength);
     return frame;
   }

@@ -271,6 +271,9 @@ public final class ObjectStreamServer implements AutoCloseable {
         return false;
       }
       long work = pollOnce();
+      if (work > 0) {
+        idle.onProgress();
+      }
       if (urgency == PollerIdleStrategy.Urgency.PRESSING) {
         idle.wakeFromLongSleep();
       }

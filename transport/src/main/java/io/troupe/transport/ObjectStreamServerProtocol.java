@@ -191,6 +191,7 @@ final class ObjectStreamServerProtocol {
     return other.identity().client() == FrameBody.Swap.standbyClient(client.identity().client())
         && other.requestsInFlight() == 0
         && !other.isLost()
+        && other.isTls() == client.isTls()
         && replyStreams
             .untrustedClient(other.origin())
             .equals(replyStreams.untrustedClient(client.origin()))
@@ -382,7 +383,12 @@ final class ObjectStreamServerProtocol {
   private ObjectStreamFrameHeader welcome(
       long connection, FrameBody.Hello hello, OsdPerClientState client) {
     int version =
-        Math.clamp(hello.newestVersion(), FrameVersion3.NUMBER, ObjectStreamFrameHeader.VERSION);
+        Math.clamp(
+            hello.newestVersion(),
+            FrameVersion3.NUMBER,
+            client.isTls()
+                ? ObjectStreamFrameHeader.VERSION_IN_TLS
+                : ObjectStreamFrameHeader.VERSION);
     return ObjectStreamFrameHeader.control(
         version, connection, new FrameBody.Welcome(grant(client)));
   }
@@ -415,6 +421,11 @@ final class ObjectStreamServerProtocol {
       }
       OsdPerClientState connectedStreamClient = peers.get(frame.connection());
       if (connectedStreamClient == null || !connectedStreamClient.origin().equals(origin)) {
+        return Optional.empty();
+      }
+      if (frame.version() == ObjectStreamFrameHeader.VERSION_IN_TLS
+          && !connectedStreamClient.isTls()) {
+        malformed(session, "a frame without a checksum outside TLS");
         return Optional.empty();
       }
       connectedStreamClient.onReceived(clock.getAsLong());

@@ -11,7 +11,10 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * a request that the caller considers failed, and has time to reply. An abandoned request keeps its
  * window space until the OSD replies, since more requests would only lengthen the OSD's queue.
  *
- * <p>{@link #complete} never completes a request under the lock, because dependent stages may take
- * locks that submitting threads hold.
+ * <p>A sender copies and encrypts outside the monitor, so that replies can be received meanwhile.
+ * {@link #complete} never completes a request under a lock, because dependent stages may take locks
+ * that submitting threads hold.
  */
 final class OsdFlowControlWindow {
   /** The outcome of a submission. */
@@ -56,6 +60,12 @@ final class OsdFlowControlWindow {
   private final long requestTimeoutNanos;
   private final long sendTimeoutNanos;
 
+  /**
+   * Serializes the use of the sink, and keeps a request from failing while its payload is read.
+   * Taken before the monitor.
+   */
+  private final ReentrantLock sendLock = new ReentrantLock();
+
   // Guarded by this.
   private final RemoteClockLowerBound osdClock = new RemoteClockLowerBound();
   private final Map<Long, PendingClientObjectRequest> inFlight = new HashMap<>();
@@ -71,7 +81,7 @@ final class OsdFlowControlWindow {
   private boolean isFull;
   private long fullSince;
   private boolean broken;
-  private boolean pumping;
+  private boolean isSending;
   private boolean ended;
   private boolean retired;
   private boolean paused;
@@ -106,23 +116,24 @@ final class OsdFlowControlWindow {
       out = to;
       windowBytes = bytes;
       windowRequests = requests;
-      sendQueued(now);
     }
-    runDeferredCompletions();
+    pump(now);
   }
 
   /** Completes a request on this thread, at once or after it releases the lock. */
   void complete(PendingClientObjectRequest p, Result<ObjectIoResult> result) {
-    if (Thread.holdsLock(this)) {
-      deferredCompletions.add(() -> p.done().complete(result));
-      hasDeferredCompletions = true;
+    if (sendLock.isHeldByCurrentThread()) {
+      synchronized (this) {
+        deferredCompletions.add(() -> p.done().complete(result));
+        hasDeferredCompletions = true;
+      }
     } else {
       p.done().complete(result);
     }
   }
 
   private void runDeferredCompletions() {
-    if (!hasDeferredCompletions || Thread.holdsLock(this)) {
+    if (!hasDeferredCompletions || sendLock.isHeldByCurrentThread()) {
       return;
     }
     List<Runnable> all;
@@ -145,9 +156,33 @@ final class OsdFlowControlWindow {
   }
 
   SubmitResult submit(PendingClientObjectRequest p, long now) {
-    SubmitResult submitResult = enqueue(p, now);
+    SubmitResult result =
+        withSendLock(
+            () -> {
+              SubmitResult entered = enqueue(p, now);
+              sendQueued(now);
+              return entered == SubmitResult.QUEUED && isAllSent()
+                  ? SubmitResult.UNDER_WAY
+                  : entered;
+            });
+    if (result != SubmitResult.UNDER_WAY) {
+      pump(now); // a reply may have made room, and found the lock taken
+    }
     runDeferredCompletions();
-    return submitResult;
+    return result;
+  }
+
+  private <T> T withSendLock(Supplier<T> action) {
+    sendLock.lock();
+    try {
+      return action.get();
+    } finally {
+      sendLock.unlock();
+    }
+  }
+
+  private synchronized boolean isAllSent() {
+    return queued.isEmpty() && !isBackPressured();
   }
 
   private synchronized SubmitResult enqueue(PendingClientObjectRequest p, long now) {
@@ -166,60 +201,95 @@ final class OsdFlowControlWindow {
       bulkBytes += p.bytes();
     }
     queued.add(p);
-    sendQueued(now);
-    return queued.isEmpty() && !isBackPressured() ? SubmitResult.UNDER_WAY : SubmitResult.QUEUED;
+    return SubmitResult.QUEUED;
   }
 
-  /** Sends as many queued requests as the window and the stream accept. */
+  /**
+   * Sends as many queued requests as the window and the stream accept, unless another thread is
+   * doing so.
+   */
   void pump(long now) {
-    sendQueued(now);
+    boolean accepts = true;
+    while (accepts && maySend() && sendLock.tryLock()) {
+      try {
+        accepts = sendQueued(now);
+      } finally {
+        sendLock.unlock();
+      }
+    }
     runDeferredCompletions();
   }
 
-  private synchronized void sendQueued(long now) {
-    if (pumping) {
-      return; // reentered by a synchronous reply; the outer call continues
-    }
-    pumping = true;
-    try {
-      while (out != null
-          && !paused
-          && !broken
-          && !ended
-          && !queued.isEmpty()
-          && fits(queued.element())) {
-        if (!send(out, queued.remove(), now)) {
-          return;
-        }
-      }
-    } finally {
-      pumping = false;
-    }
+  private synchronized boolean maySend() {
+    return out != null
+        && !isSending
+        && !paused
+        && !broken
+        && !ended
+        && !queued.isEmpty()
+        && fits(queued.element());
   }
 
-  /** Sends one request; returns whether the stream may accept another. */
-  private boolean send(FrameSink to, PendingClientObjectRequest p, long now) {
-    long correlation = nextCorrelation++;
-    // Register before sending, since an in-process OSD may reply synchronously.
-    inFlight.put(correlation, p);
-    bytesInFlight += p.bytes();
-    long waitsUntil = p.deadlineNanos;
-    p.deadlineNanos = now + p.timeoutNanos();
-    long startDeadline = p.deadlineNanos - Math.min(requestTimeoutNanos, p.timeoutNanos() / 4);
-    FrameSink.SendResult sendResult;
+  /**
+   * Returns whether the stream may accept more. A synchronous reply that reenters it sends nothing.
+   */
+  private boolean sendQueued(long now) {
+    while (maySend()) {
+      if (!sendNext(now)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean sendNext(long now) {
+    FrameSink to;
+    PendingClientObjectRequest p;
+    int version;
+    long correlation;
+    long waitsUntil;
+    long startDeadline;
+    synchronized (this) {
+      to = Objects.requireNonNull(out);
+      version = frameVersion;
+      p = queued.remove();
+      isSending = true;
+      correlation = nextCorrelation++;
+      // Register before sending, since an in-process OSD may reply synchronously.
+      inFlight.put(correlation, p);
+      bytesInFlight += p.bytes();
+      waitsUntil = p.deadlineNanos;
+      p.deadlineNanos = now + p.timeoutNanos();
+      startDeadline =
+          osdClock.toRemoteTime(
+              p.deadlineNanos - Math.min(requestTimeoutNanos, p.timeoutNanos() / 4));
+    }
     try {
-      sendResult =
-          to.trySend(
-              frameVersion, connection, correlation, osdClock.toRemoteTime(startDeadline), p);
+      return onSent(
+          to.trySend(version, connection, correlation, startDeadline, p),
+          correlation,
+          p,
+          waitsUntil,
+          now);
     } catch (RuntimeException e) {
       // The caller has closed the memory or confined it to a thread. Only this request fails.
-      if (inFlight.remove(correlation) != null) {
-        bytesInFlight -= p.bytes();
-      }
+      remove(correlation);
       complete(
           p, Result.failed(Errno.EIO, "the request's buffer cannot be read: " + e.getMessage()));
       return true;
+    } finally {
+      synchronized (this) {
+        isSending = false;
+      }
     }
+  }
+
+  private synchronized boolean onSent(
+      FrameSink.SendResult sendResult,
+      long correlation,
+      PendingClientObjectRequest p,
+      long waitsUntil,
+      long now) {
     switch (sendResult) {
       case DONE -> isFull = false;
       case FULL -> {
@@ -244,11 +314,17 @@ final class OsdFlowControlWindow {
     queued.addFirst(p);
   }
 
-  /** Sends a control frame. The lock serializes access to the sink. */
-  synchronized FrameSink.SendResult trySend(ObjectStreamFrameHeader frame) {
-    return out == null || ended
-        ? FrameSink.SendResult.GONE
-        : out.trySend(frame, MemorySegment.NULL);
+  /** Sends a control frame. */
+  FrameSink.SendResult trySend(ObjectStreamFrameHeader frame) {
+    return withSendLock(
+        () ->
+            sink()
+                .map(to -> to.trySend(frame, MemorySegment.NULL))
+                .orElse(FrameSink.SendResult.GONE));
+  }
+
+  private synchronized Optional<FrameSink> sink() {
+    return ended ? Optional.empty() : Optional.ofNullable(out);
   }
 
   private boolean fits(PendingClientObjectRequest p) {
@@ -262,15 +338,22 @@ final class OsdFlowControlWindow {
 
   /** Removes a request from the window and sends those that now fit. Empty if it was abandoned. */
   Optional<PendingClientObjectRequest> finish(long correlation, long now) {
-    PendingClientObjectRequest p;
+    boolean isBeingSent;
     synchronized (this) {
       lastAnswered = correlation;
-      p = inFlight.remove(correlation);
-      AbandonedRequest late = abandoned.remove(correlation);
-      bytesInFlight -= (p == null ? 0 : p.bytes()) + (late == null ? 0 : late.bytes());
-      sendQueued(now);
+      isBeingSent = isSending && correlation == nextCorrelation - 1;
     }
-    runDeferredCompletions();
+    // An OSD may refuse a request by its header, while the sender still reads the payload.
+    Optional<PendingClientObjectRequest> p =
+        isBeingSent ? withSendLock(() -> remove(correlation)) : remove(correlation);
+    pump(now);
+    return p;
+  }
+
+  private synchronized Optional<PendingClientObjectRequest> remove(long correlation) {
+    PendingClientObjectRequest p = inFlight.remove(correlation);
+    AbandonedRequest late = abandoned.remove(correlation);
+    bytesInFlight -= (p == null ? 0 : p.bytes()) + (late == null ? 0 : late.bytes());
     return Optional.ofNullable(p);
   }
 
@@ -293,8 +376,8 @@ final class OsdFlowControlWindow {
 
   /** Removes and returns the expired requests. */
   List<PendingClientObjectRequest> expire(long now) {
-    List<PendingClientObjectRequest> late = removeExpired(now);
-    runDeferredCompletions();
+    List<PendingClientObjectRequest> late = withSendLock(() -> removeExpired(now));
+    pump(now);
     return late;
   }
 
@@ -314,7 +397,6 @@ final class OsdFlowControlWindow {
     }
     queued.removeIf(p -> now - p.deadlineNanos > 0 && late.add(p));
     isFull = isFull && !queued.isEmpty();
-    sendQueued(now);
     return late;
   }
 
@@ -332,7 +414,11 @@ final class OsdFlowControlWindow {
   }
 
   /** Removes and returns all pending requests, and refuses further ones. */
-  synchronized List<PendingClientObjectRequest> end() {
+  List<PendingClientObjectRequest> end() {
+    return withSendLock(this::removeAll);
+  }
+
+  private synchronized List<PendingClientObjectRequest> removeAll() {
     ended = true;
     List<PendingClientObjectRequest> all = new ArrayList<>(inFlight.values());
     all.addAll(queued);
@@ -359,18 +445,28 @@ final class OsdFlowControlWindow {
   }
 
   /** Continues a partly sent frame; returns whether the stream has accepted more of it. */
-  synchronized boolean sendRemainder(long now) {
-    boolean advanced = out != null && out.hasRemainder() && out.sendRemainder();
+  boolean sendRemainder(long now) {
+    boolean advanced =
+        sink().filter(to -> to.hasRemainder() && withSendLock(to::sendRemainder)).isPresent();
     if (advanced) {
-      fullSince = now;
+      synchronized (this) {
+        fullSince = now;
+      }
     }
     return advanced;
   }
 
   /** Keeps further requests in the queue until {@link #resume}. */
-  synchronized void pause() {
-    paused = true;
-    isFull = false;
+  void pause() {
+    sendLock.lock();
+    try {
+      synchronized (this) {
+        paused = true;
+        isFull = false;
+      }
+    } finally {
+      sendLock.unlock();
+    }
   }
 
   /** Lets the next {@link #pump} continue on the given stream. */

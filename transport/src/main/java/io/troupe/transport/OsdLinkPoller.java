@@ -119,6 +119,9 @@ final class OsdLinkPoller implements AutoCloseable {
         return false;
       }
       long work = pollOrReport();
+      if (work > 0) {
+        idle.onProgress();
+      }
       if (urgency == PollerIdleStrategy.Urgency.PRESSING) {
         idle.wakeFromLongSleep();
       }

@@ -325,4 +325,8 @@ final class OsdPerClientState {
     }
     out.close();
   }
+
+  boolean isTls() {
+    return out.isTls();
+  }
 }

@@ -144,6 +144,11 @@ final class PiecewiseFrameSender implements FrameSink {
   }
 
   @Override
+  public boolean isTls() {
+    return out.isTls();
+  }
+
+  @Override
   public int termBytes() {
     return out.termBytes();
   }

@@ -21,6 +21,8 @@ final class PollerIdleStrategy {
   }
 
   private static final int SPINS = 20;
+  private static final int RETRIES_PER_STEP = 8;
+  private static final int MAX_RETRY_PARKS = 20;
   private static final long BUSY_NANOS = 5_000_000;
   private static final long RECENT_NANOS = 50_000_000;
   private static final long QUIET_NANOS = 1_000_000_000;
@@ -36,6 +38,10 @@ final class PollerIdleStrategy {
 
   private volatile WakeupSignal signal = new WakeupSignal.InProcessSignal();
   private int tries;
+
+  /** The retries since the last progress. A lost update only changes the length of a park. */
+  private volatile int retries;
+
   private long lastWork = System.nanoTime();
 
   /** Switches to another wake-up signal. Thread-safe. */
@@ -49,6 +55,9 @@ final class PollerIdleStrategy {
   /** Called by the poller after each duty cycle. */
   void idle(long work, Urgency urgency) {
     WakeupSignal localSignal = signal;
+    if (work > 0 || urgency != Urgency.PRESSING) {
+      onProgress();
+    }
     if (work > 0) {
       tries = 0;
       localSignal.setState(AWAKE);
@@ -73,9 +82,17 @@ final class PollerIdleStrategy {
     }
   }
 
-  private static long park(long since, Urgency urgency) {
+  /** Makes retries frequent again. Thread-safe. */
+  void onProgress() {
+    retries = 0;
+  }
+
+  private long park(long since, Urgency urgency) {
     if (urgency == Urgency.PRESSING) {
-      return SHORT_PARK;
+      // A slow link keeps its stream full for a long time.
+      int futile = Math.min(retries + 1, MAX_RETRY_PARKS * RETRIES_PER_STEP);
+      retries = futile;
+      return SHORT_PARK * Math.ceilDiv(futile, RETRIES_PER_STEP);
     }
     if (urgency == Urgency.NOTHING) {
       return IDLE_PARK;

@@ -171,6 +171,11 @@ final class TlsTunnel implements FramePieceSink, FragmentHandler {
   }
 
   @Override
+  public boolean isTls() {
+    return true;
+  }
+
+  @Override
   public int termBytes() {
     return termBytes;
   }

@@ -69,7 +69,7 @@ final class FrameVersionNegotiationTest {
       public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
         if (frame.body() instanceof FrameBody.Hello h) {
           assertThat(frame.version()).isEqualTo(3);
-          assertThat(h.newestVersion()).isEqualTo(4);
+          assertThat(h.newestVersion()).isEqualTo(5);
           FrameBody offer = new FrameBody.Hello(h.client(), h.number(), h.replyStream(), version);
           return osd.trySend(
               ObjectStreamFrameHeader.of(3, frame.connection(), 0, offer, payload), payload);

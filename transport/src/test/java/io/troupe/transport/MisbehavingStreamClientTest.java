@@ -186,6 +186,23 @@ final class MisbehavingStreamClientTest {
   }
 
   @Test
+  void aFrameWithoutAChecksumEndsAConnectionWithoutTls() throws Exception {
+    connect();
+
+    send(
+        ObjectStreamFrameHeader.control(
+            ObjectStreamFrameHeader.VERSION_IN_TLS, ID, new FrameBody.Ping(0)),
+        MemorySegment.NULL);
+
+    until(
+        () -> {
+          replies.poll(frameAssembler, 10);
+          return replies.hasNoImages();
+        });
+    assertThat(hasReceived(FrameBody.Pong.class)).isFalse();
+  }
+
+  @Test
   void corruptPayloadGetsEbusyAndReleasesCredit() throws Exception {
     connect();
     MemorySegment payload = MemorySegment.ofArray(new byte[100]);

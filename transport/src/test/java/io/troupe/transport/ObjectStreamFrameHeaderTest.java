@@ -262,7 +262,7 @@ final class ObjectStreamFrameHeaderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3,0,0", "3,0,1", "4,0,5", "3,1,14", "3,1,-1", "4,25,0", "4,25,19", "4,26,9"})
+  @CsvSource({"3,0,0", "3,0,1", "4,0,6", "3,1,14", "3,1,-1", "4,25,0", "4,25,19", "4,26,9"})
   void refusesOtherVersionsAndTypes(int version, int field, byte value) {
     UnsafeBuffer header = encode(TestFrames.request(version, new Write(LIVE, AT)));
     header.putByte(field, value);

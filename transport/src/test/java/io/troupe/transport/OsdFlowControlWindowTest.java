@@ -2,6 +2,7 @@ package io.troupe.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
@@ -9,6 +10,7 @@ import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectTarget;
+import io.troupe.testkit.TestConditionPoller;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -16,9 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class OsdFlowControlWindowTest {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(3, 4)), 5);
@@ -31,9 +38,11 @@ final class OsdFlowControlWindowTest {
   private static final class RecordingSink implements FrameSink {
     final List<ObjectStreamFrameHeader> sent = new ArrayList<>();
     SendResult next = SendResult.DONE;
+    Runnable duringSend = () -> {};
 
     @Override
     public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
+      duringSend.run();
       if (next == SendResult.DONE) {
         sent.add(frame);
       }
@@ -216,8 +225,10 @@ final class OsdFlowControlWindowTest {
         .isEqualTo(1_003 * SECOND + 3 * SECOND / 4);
   }
 
-  @Test
-  void memoryThatCannotBeReadFailsItsRequestAlone() {
+  @ParameterizedTest
+  @ValueSource(ints = {ObjectStreamFrameHeader.VERSION, ObjectStreamFrameHeader.VERSION_IN_TLS})
+  void memoryThatCannotBeReadFailsItsRequestAlone(int version) {
+    window.useFrameVersion(version);
     PendingClientObjectRequest closed;
     try (Arena arena = Arena.ofShared()) {
       closed =
@@ -299,5 +310,55 @@ final class OsdFlowControlWindowTest {
     window.extendDeadlines(9 * SECOND);
 
     assertThat(window.expire(6 * SECOND)).containsExactly(stuck);
+  }
+
+  @Test
+  void anotherThreadFinishesARequestDuringASend() {
+    window.open(recordingSink, 100, 4, 0);
+    PendingClientObjectRequest first = read(1);
+    window.submit(first, 0);
+    List<PendingClientObjectRequest> finished = new ArrayList<>();
+    recordingSink.duringSend =
+        () ->
+            CompletableFuture.supplyAsync(() -> window.finish(0, 0))
+                .orTimeout(20, TimeUnit.SECONDS)
+                .join()
+                .ifPresent(finished::add);
+
+    window.submit(read(1), 0);
+
+    assertThat(finished).containsExactly(first);
+  }
+
+  @Test
+  void aRequestDoesNotEndWhileItsPayloadIsRead() throws InterruptedException {
+    window.open(recordingSink, 100, 4, 0);
+    List<Thread> enders =
+        Stream.<Runnable>of(
+                () -> window.finish(0, 0).ifPresent(p -> p.fail(Errno.EBUSY, "refused")),
+                () -> window.expire(60 * SECOND),
+                window::end)
+            .map(Thread::new)
+            .toList();
+    List<Thread.State> states = new ArrayList<>();
+    recordingSink.duringSend =
+        () -> {
+          for (Thread ender : enders) {
+            ender.start();
+            TestConditionPoller.holds(
+                "the thread waits or has ended",
+                Duration.ofSeconds(20),
+                () -> ender.getState() == Thread.State.WAITING || !ender.isAlive());
+            states.add(ender.getState());
+          }
+        };
+
+    window.submit(read(1), 0);
+
+    assertThat(states).hasSize(3).containsOnly(Thread.State.WAITING);
+    for (Thread ender : enders) {
+      assertThat(ender.join(Duration.ofSeconds(20))).isTrue();
+    }
+    assertThat(window.isEmpty()).isTrue();
   }
 }
