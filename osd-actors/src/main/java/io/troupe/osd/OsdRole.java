@@ -282,6 +282,7 @@ public final class OsdRole implements AutoCloseable {
       Entities entities, ReplicationGroupHost replicationGroupHost, ObjectStreamSettings streams) {
     ClusterViewCache dirViewCache = ClusterViewCache.get(system);
     store.indexSegmentsWhen(() -> ClusterFeature.SEGMENT_INDEX.isEnabled(dirViewCache.view()));
+    store.stageSyncsWhen(() -> ClusterFeature.BATCHES.isEnabled(dirViewCache.view()));
     store.extendVersionsWhen(
         () -> ClusterFeature.CODES_AND_POLICIES.isEnabled(dirViewCache.view()));
     ObjectStreamClient client = ObjectStreamClient.startWithInProcessLinks(streams);

@@ -85,9 +85,9 @@ public sealed interface ReplicaCommand {
   record Delete(ActorRef<Result<Done>> replyTo) implements ReplicaCommand {}
 
   /**
-   * Deletes many files of the volume like {@link Delete}, without starting their entities. It is
+   * Deletes many files of the volume like {@link Delete}, if possible without their entities. It is
    * sent to the Replica of the root directory, which has no data. The reply lists the deleted
-   * files; the others, such as files in use, must be deleted one by one.
+   * files; the others must be deleted one by one.
    */
   record DeleteFiles(List<Long> inodes, ActorRef<Result<List<Long>>> replyTo)
       implements ReplicaCommand {

@@ -300,6 +300,11 @@ public final class MigrationClient {
             e -> Result.failed(Errno.ETIMEDOUT, "OSD " + osd.store() + " does not answer"));
   }
 
+  /** Asks a replica to delete its file. */
+  CompletionStage<Result<Done>> delete(OsdId osd, FileId file) {
+    return this.<Done, Done>ask(osd, file, ReplicaCommand.Delete::new, done -> done);
+  }
+
   private static long done(Done done) {
     return 0;
   }

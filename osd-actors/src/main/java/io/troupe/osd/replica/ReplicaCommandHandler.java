@@ -4,8 +4,10 @@ import static io.troupe.osd.replica.ReplicaEntity.NOT_MASTER_MESSAGE;
 import static io.troupe.osd.replica.ReplicaEntity.refuse;
 
 import io.troupe.actors.carry.CallerRunsThread;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.LayoutFence;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
@@ -30,10 +32,13 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -55,6 +60,9 @@ final class ReplicaCommandHandler {
 
   /** Waking another thread costs more than a read of this size. */
   private static final int MAX_INLINE_READ_BYTES = 128 << 10;
+
+  /** The MRC asks again for the files that take longer. */
+  private static final long MAX_DELETE_WAIT_MILLIS = 250;
 
   private record ReadDone() implements ReplicaCommand.Local {}
 
@@ -250,7 +258,32 @@ final class ReplicaCommandHandler {
     var unused =
         objects
             .deleteOthers(command.inodes())
+            .thenCompose(deleted -> deleteThroughEntities(command.inodes(), deleted))
             .thenAccept(deleted -> command.replyTo().tell(Result.ok(deleted)));
+  }
+
+  /** Saves the MRC a request for each file whose entity is running. Returns all deleted files. */
+  private CompletionStage<List<Long>> deleteThroughEntities(List<Long> wanted, List<Long> deleted) {
+    Set<Long> done = ConcurrentHashMap.newKeySet();
+    done.addAll(deleted);
+    CompletableFuture<?>[] replies =
+        wanted.stream()
+            .filter(inode -> !done.contains(inode))
+            .flatMap(
+                inode ->
+                    migrationContext.stream()
+                        .map(
+                            c ->
+                                c.migrationClient()
+                                    .delete(c.osd(), new FileId(c.file().volume(), inode))
+                                    .thenApply(
+                                        result ->
+                                            result instanceof Result.Ok<Done> && done.add(inode))
+                                    .toCompletableFuture()))
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(replies)
+        .orTimeout(MAX_DELETE_WAIT_MILLIS, TimeUnit.MILLISECONDS)
+        .handle((_, _) -> List.copyOf(done));
   }
 
   /**

@@ -20,6 +20,7 @@ import org.apache.pekko.actor.typed.BehaviorInterceptor;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Signal;
 import org.apache.pekko.actor.typed.TypedActorContext;
+import org.apache.pekko.actor.typed.internal.ActorContextImpl;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * the states as index records, in batches that many replicas share. Runs on the disk dispatcher.
  */
 public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, ReplicaState> {
-  /** The logger of an actor context would walk the stack once for each entity. */
+
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaEntity.class);
 
   static final String NOT_MASTER_MESSAGE = "this OSD is not the replica set's master";
@@ -133,6 +134,7 @@ public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, Re
             LOG.debug("replica={} event=open-failed", file, e);
             return refusing(e.errno(), e.detail(), passivate);
           }
+          presetLogger(context);
           return Behaviors.withTimers(
               timers -> {
                 ReplicaEntity entity =
@@ -142,6 +144,18 @@ public final class ReplicaEntity extends DurableStateBehavior<ReplicaCommand, Re
                 return Behaviors.intercept(() -> entity.new StashBypass(), entity);
               });
         });
+  }
+
+  /**
+   * Pekko's persistence always uses the context's logger, and the public way to name that logger
+   * first walks the stack, which is a sixth of an entity's start.
+   */
+  private static void presetLogger(ActorContext<ReplicaCommand> context) {
+    if (context instanceof ActorContextImpl<ReplicaCommand> impl) {
+      impl.org$apache$pekko$actor$typed$internal$ActorContextImpl$$_logging_$eq(
+          ActorContextImpl.LoggingContext$.MODULE$.apply(
+              LOG, scala.collection.immutable.Set$.MODULE$.empty(), impl));
+    }
   }
 
   @Override

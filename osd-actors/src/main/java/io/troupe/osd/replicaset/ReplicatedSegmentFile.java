@@ -473,6 +473,11 @@ final class ReplicatedSegmentFile implements SegmentFileHandle {
   }
 
   @Override
+  public void writeOutAndEvict(long offset, long length) {
+    local.writeOutAndEvict(offset, length);
+  }
+
+  @Override
   public void punch(long offset, long length) throws IOException {
     punch(List.of(new ByteRange(offset, length)));
   }

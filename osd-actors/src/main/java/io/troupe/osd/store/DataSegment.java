@@ -12,11 +12,28 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class DataSegment implements AutoCloseable {
+  /**
+   * A sync of this many blocks in large writes, 16 MiB, belongs to a stream. They leave the page
+   * cache, where they would displace data that is read, and the next writes reuse their pages.
+   */
+  static final int MIN_EVICTED_BLOCKS = 4096;
+
+  private static final int MIN_LARGE_WRITE_BLOCKS = 64;
+
   private final int id;
   private final SegmentFileHandle file;
 
   /** The number of blocks that objects reference, committed or not. */
   private final AtomicInteger live = new AtomicInteger();
+
+  /** The end of the written blocks. */
+  private final AtomicInteger writtenEnd = new AtomicInteger();
+
+  /** The blocks of large writes since the last force. */
+  private final AtomicInteger streamedBlocks = new AtomicInteger();
+
+  /** The written end before the last force. Guarded by this. */
+  private int forcedEnd;
 
   private volatile boolean full;
 
@@ -88,6 +105,11 @@ final class DataSegment implements AutoCloseable {
   void write(int block, MemorySegment data) throws IOException {
     refuseIfFailed();
     file.write(offsetOf(block), data.asByteBuffer());
+    int blocks = (int) (data.byteSize() / BlockMap.BLOCK_BYTES);
+    writtenEnd.accumulateAndGet(block + blocks, Math::max);
+    if (blocks >= MIN_LARGE_WRITE_BLOCKS) {
+      streamedBlocks.addAndGet(blocks);
+    }
   }
 
   /** Fills the whole buffer, with zeros beyond the end of the file. */
@@ -126,6 +148,8 @@ final class DataSegment implements AutoCloseable {
    */
   synchronized void force() throws IOException {
     refuseIfFailed();
+    int end = writtenEnd.get();
+    boolean isStream = streamedBlocks.getAndSet(0) >= MIN_EVICTED_BLOCKS;
     try {
       file.force();
     } catch (NoQuorumException e) {
@@ -134,6 +158,10 @@ final class DataSegment implements AutoCloseable {
       failure = e;
       throw e;
     }
+    if (isStream && end > forcedEnd) {
+      file.writeOutAndEvict(offsetOf(forcedEnd), offsetOf(end - forcedEnd));
+    }
+    forcedEnd = end;
   }
 
   void beginWriteOut(int firstBlock, int blocks) {

@@ -226,6 +226,15 @@ final class OpenSegmentCache {
     }
 
     @Override
+    public void writeOutAndEvict(long offset, long length) {
+      try {
+        run(f -> f.writeOutAndEvict(offset, length));
+      } catch (IOException e) {
+        // Only a file without pending writes can be closed.
+      }
+    }
+
+    @Override
     public void punch(long offset, long length) throws IOException {
       run(f -> f.punch(offset, length));
     }

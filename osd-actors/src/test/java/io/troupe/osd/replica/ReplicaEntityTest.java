@@ -28,11 +28,18 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.pekko.StateMapping;
 import io.troupe.osd.store.ObjectStoreException;
 import io.troupe.osd.store.SimObjectStore;
+import io.troupe.sharding.ClusterViewCache;
+import io.troupe.sharding.Entities;
+import io.troupe.sharding.ShardedEntityIds;
+import io.troupe.sharding.ShardedEntityTypes;
 import io.troupe.sharding.group.GroupLeadershipTerm;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.testkit.TestConditionPoller;
 import io.troupe.transport.ObjectResponder;
+import io.troupe.transport.ObjectStreamClient;
+import io.troupe.transport.ObjectStreamSettings;
 import io.troupe.transport.ReadRedirect;
+import java.io.File;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -41,6 +48,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +63,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateStore;
 import org.junit.jupiter.api.AfterEach;
@@ -126,6 +135,48 @@ final class ReplicaEntityTest {
             disk,
             self -> self.tell(new ReplicaEntity.Stop()),
             Optional.empty()));
+  }
+
+  @Test
+  void aBulkDeleteReachesARunningEntity() {
+    replica.tell(new ReplicaCommand.Truncate(1, 0, LOCATION, done.ref()));
+    done.expectMessage(Result.ok(Done.DONE));
+    TestProbe<ShardingEnvelope<ReplicaCommand>> region = kit.createTestProbe();
+    TestProbe<Result<List<Long>>> deleted = kit.createTestProbe();
+    FileId rootFile = new FileId(FILE.volume(), FileId.ROOT_INODE);
+    MigrationClient client = new MigrationClient(1);
+    try (ObjectStreamClient streams =
+        ObjectStreamClient.start(
+            ObjectStreamSettings.of(
+                ConfigFactory.parseFile(new File("../application.conf"))
+                    .getConfig("troupe.stream")
+                    .withFallback(ConfigFactory.defaultReference().getConfig("troupe.stream"))
+                    .resolve()))) {
+      client.connect(
+          Entities.over(
+              kit.system(),
+              SimObjectStore.OSD.node(),
+              Map.of(ShardedEntityTypes.REPLICA, region.ref())),
+          ClusterViewCache.get(kit.system()),
+          streams);
+      ActorRef<ReplicaCommand> root =
+          kit.spawn(
+              ReplicaEntity.create(
+                  ObjectStoreWithLeadership.sole(store.current(), SETTINGS),
+                  rootFile,
+                  Runnable::run,
+                  _ -> {},
+                  Optional.of(
+                      new ReplicaEntity.MigrationContext(
+                          SimObjectStore.OSD, rootFile, client, 0))));
+
+      root.tell(new ReplicaCommand.DeleteFiles(List.of(FILE.inode(), 43L), deleted.ref()));
+
+      ShardingEnvelope<ReplicaCommand> forwarded = region.receiveMessage();
+      assertThat(ShardedEntityIds.replica(forwarded.entityId()).file()).isEqualTo(FILE);
+      assertThat(forwarded.message()).isInstanceOf(ReplicaCommand.Delete.class);
+      deleted.expectMessage(Result.ok(List.of(43L))); // the entity has not answered
+    }
   }
 
   @Test

@@ -29,7 +29,7 @@ final class SyncedWriteWorkload {
   private static final int SLOTS = 20;
 
   /** The maximum write size, chosen so that only some writes are stored inline in the index. */
-  private static final int SLOT_BYTES = 24 << 10;
+  private static final int SLOT_BYTES = 96 << 10;
 
   private final List<TroupeFile> files = new ArrayList<>();
   private final byte[][] synced = new byte[FILES * SLOTS][];
