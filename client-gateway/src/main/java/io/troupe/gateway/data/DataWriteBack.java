@@ -46,6 +46,8 @@ public final class DataWriteBack {
    */
   static final StripedIo.PartObserver NO_ATTEMPT = (osd, request, memory) -> answer -> {};
 
+  private static final int MAX_CONNECTED_AHEAD = 8;
+
   private final OpenFileIo content;
   private final WriteMemoryBudget memory;
   private final WriteBackDelegationView leases;
@@ -201,6 +203,9 @@ public final class DataWriteBack {
     ReplicaLocationList layout = target.xlocs();
     List<ObjectRange> ranges = ObjectRange.of(layout.striping(), write.offset(), write.length());
     for (Map.Entry<OsdId, Long> share : bytesByOsd(layout, ranges).entrySet()) {
+      if (!windows.containsKey(share.getKey())) {
+        connectAhead(layout, ranges.getFirst().object());
+      }
       OsdDirtyDataLimit window = window(share.getKey());
       if (!window.admits(share.getValue()) || !hasAmpleSpace.test(share.getKey())) {
         return false;
@@ -234,6 +239,17 @@ public final class DataWriteBack {
       linger(sender);
     }
     return true;
+  }
+
+  /** The first large write to each OSD is synchronous, so their handshakes would run one by one. */
+  private void connectAhead(ReplicaLocationList layout, long object) {
+    if (object > 0) {
+      layout.osdsFrom(object).stream()
+          .map(OsdId::store)
+          .filter(osd -> !windows.containsKey(osd))
+          .limit(MAX_CONNECTED_AHEAD)
+          .forEach(this::connect);
+    }
   }
 
   private void withVoucher(Write write, int truncateEpoch, long end) {

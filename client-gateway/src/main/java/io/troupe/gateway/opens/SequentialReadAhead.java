@@ -43,6 +43,14 @@ public final class SequentialReadAhead {
   private static final int SLOW_READS = 3;
 
   private static final long SLOW_NANOS = Duration.ofMillis(10).toNanos();
+
+  /**
+   * A cold connection makes a near file look distant. A run that has read this much within a second
+   * is therefore timed once more.
+   */
+  static final int RETIME_BYTES = 64 << 20;
+
+  private static final long RETIME_NANOS = Duration.ofSeconds(1).toNanos();
   private static final Duration IDLE = Duration.ofSeconds(5);
 
   /** The open files of a client. */
@@ -69,6 +77,9 @@ public final class SequentialReadAhead {
     long readBytes;
     long timedBytesInFlight;
     int slowReads;
+    long periodStartNanos;
+    long periodBytes;
+    boolean isRetimed;
     boolean isNear;
     boolean sharesStreamBudget;
 
@@ -117,6 +128,7 @@ public final class SequentialReadAhead {
       return mountFiles.read(handle, offset, destination);
     }
     Run run = found.get();
+    retimeIfFast(run, length);
     run.window.dropBefore(offset - CHUNK_BYTES);
     var result =
         run.window
@@ -217,6 +229,19 @@ public final class SequentialReadAhead {
     return Optional.of(run);
   }
 
+  private void retimeIfFast(Run run, long length) {
+    long now = timer.nanos();
+    if (run.periodBytes == 0 || now - run.periodStartNanos > RETIME_NANOS) {
+      run.periodStartNanos = now;
+      run.periodBytes = 0;
+    }
+    run.periodBytes += length;
+    if (run.periodBytes >= RETIME_BYTES && !run.isRetimed) {
+      run.isRetimed = true;
+      run.slowReads = 0;
+    }
+  }
+
   private CompletionStage<Result<Integer>> readTimed(
       Run run, long handle, long offset, MemorySegment destination) {
     long start = timer.nanos();
@@ -229,8 +254,12 @@ public final class SequentialReadAhead {
         .thenApply(
             result -> {
               run.timedBytesInFlight -= destination.byteSize();
-              run.slowReads++;
-              run.isNear |= !run.holdsData() && timer.nanos() - start < slowNanos;
+              if ((run.slowReads++ < SLOW_READS || !run.holdsData())
+                  && result instanceof Result.Ok<Integer>
+                  && timer.nanos() - start < slowNanos) {
+                run.isNear = true;
+                run.window.dropBefore(Long.MAX_VALUE);
+              }
               return result;
             });
   }

@@ -32,8 +32,10 @@ class SequentialReadAheadTest {
     Duration latency = Duration.ofMillis(50);
     Optional<Object> stamp = Optional.of(0);
     boolean failsChunks;
+    int size = SIZE;
     long fetchedBytes;
     int roundTrips;
+    long nanos;
 
     @Override
     public Optional<Object> stamp(long handle) {
@@ -42,16 +44,16 @@ class SequentialReadAheadTest {
 
     @Override
     public long sizeBytes(long handle) {
-      return SIZE;
+      return size;
     }
 
     @Override
     public CompletionStage<Result<Integer>> read(
         long handle, long offset, MemorySegment destination) {
-      int length = Math.clamp(SIZE - offset, 0, (int) destination.byteSize());
+      int length = Math.clamp(size - offset, 0, (int) destination.byteSize());
       fetchedBytes += length;
       boolean fails = failsChunks && length > READ;
-      if (!fails && length > 0) {
+      if (!fails && length > 0 && offset + length <= SIZE) {
         MemorySegment.copy(MemorySegment.ofArray(content), offset, destination, 0, length);
       }
       CompletableFuture<Result<Integer>> reply = new CompletableFuture<>();
@@ -62,6 +64,7 @@ class SequentialReadAheadTest {
 
     void deliver() {
       roundTrips++;
+      nanos += latency.toNanos();
       for (int n = replies.size(); n > 0; n--) {
         replies.remove().run();
       }
@@ -69,7 +72,7 @@ class SequentialReadAheadTest {
 
     @Override
     public long nanos() {
-      return roundTrips * latency.toNanos();
+      return nanos;
     }
 
     @Override
@@ -125,6 +128,27 @@ class SequentialReadAheadTest {
     assertReads(4 * chunk, 5 * chunk);
 
     assertThat(file.fetchedBytes).isEqualTo(5L * chunk);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFastRunIsTimedAgain(boolean staysSlow) {
+    file.size = 4 * SequentialReadAhead.RETIME_BYTES;
+    assertReads(0, 8 * READ);
+    assertThat(file.fetchedBytes).isGreaterThan(8L * READ);
+
+    file.latency = Duration.ofMillis(staysSlow ? 20 : 1);
+    int end = file.size / 2;
+    for (int offset = 8 * READ; offset < end; offset += READ) {
+      if (!readAhead
+          .read(1, offset, MemorySegment.ofArray(new byte[READ]))
+          .toCompletableFuture()
+          .isDone()) {
+        file.deliver();
+      }
+    }
+
+    assertThat(file.fetchedBytes > end).as("is still read ahead").isEqualTo(staysSlow);
   }
 
   @Test
