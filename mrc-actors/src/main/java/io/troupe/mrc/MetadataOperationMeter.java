@@ -133,9 +133,21 @@ final class MetadataOperationMeter {
               var opens,
               var session,
               var to,
-              var restriction) ->
+              var restriction,
+              var closeIncarnation,
+              var closeNumber,
+              var closes) ->
           new HandOver(
-              holder, first, changes, opens, session, timedBatch(to, first, changes), restriction);
+              holder,
+              first,
+              changes,
+              opens,
+              session,
+              timedBatch(to, first, changes),
+              restriction,
+              closeIncarnation,
+              closeNumber,
+              closes);
     };
   }
 

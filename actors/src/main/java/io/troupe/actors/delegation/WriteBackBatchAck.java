@@ -13,14 +13,22 @@ import java.util.List;
  * @param refusedFrom the changes from this number to {@code upTo} were refused; 0 if nothing was,
  *     or if an older MRC replies
  * @param isSetAside whether the file of the refused change is in {@code lost+found}
+ * @param hasClosed whether the MRC has applied the closes that came with the batch
  */
 public record WriteBackBatchAck(
     long upTo,
     List<String> conflicts,
     boolean isWelcome,
     @AddedInLaterRelease long refusedFrom,
-    @AddedInLaterRelease boolean isSetAside) {
+    @AddedInLaterRelease boolean isSetAside,
+    @AddedInLaterRelease boolean hasClosed) {
   public WriteBackBatchAck {
     conflicts = List.copyOf(conflicts);
+  }
+
+  /** Acknowledges no closes. */
+  public WriteBackBatchAck(
+      long upTo, List<String> conflicts, boolean isWelcome, long refusedFrom, boolean isSetAside) {
+    this(upTo, conflicts, isWelcome, refusedFrom, isSetAside, false);
   }
 }

@@ -432,6 +432,9 @@ public sealed interface VolumeCommand {
    * @param first the sequence number of the first change; a holder counts from 1 in each partition
    * @param opens the files created by the batch that the session has open
    * @param restriction set by a gate for a restricted key
+   * @param closeIncarnation the incarnation of a {@link CloseFiles} that precedes the first attempt
+   * @param closeNumber its number
+   * @param closes its inodes
    */
   record HandOver(
       long holder,
@@ -440,11 +443,37 @@ public sealed interface VolumeCommand {
       List<Long> opens,
       ActorRef<SessionEvent> session,
       ActorRef<Result<WriteBackBatchAck>> replyTo,
-      @AddedInLaterRelease Optional<WriteBackAuthorizationContext> restriction)
+      @AddedInLaterRelease Optional<WriteBackAuthorizationContext> restriction,
+      @AddedInLaterRelease Optional<PartitionServerIncarnation> closeIncarnation,
+      @AddedInLaterRelease long closeNumber,
+      @AddedInLaterRelease List<Long> closes)
       implements Repeatable {
     public HandOver {
       changes = List.copyOf(changes);
       opens = List.copyOf(opens);
+      closes = List.copyOf(closes);
+    }
+
+    /** Creates a batch without closes. */
+    public HandOver(
+        long holder,
+        long first,
+        List<BufferedMetadataChange> changes,
+        List<Long> opens,
+        ActorRef<SessionEvent> session,
+        ActorRef<Result<WriteBackBatchAck>> replyTo,
+        Optional<WriteBackAuthorizationContext> restriction) {
+      this(
+          holder,
+          first,
+          changes,
+          opens,
+          session,
+          replyTo,
+          restriction,
+          Optional.empty(),
+          0,
+          List.of());
     }
   }
 

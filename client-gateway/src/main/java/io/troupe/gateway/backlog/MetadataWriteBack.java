@@ -445,7 +445,22 @@ public final class MetadataWriteBack {
     return dirtyPartitions;
   }
 
-  /** Closes the open that created a file; returns false if the caller must notify the MRC. */
+  /**
+   * Counts a further open of a file whose create is unsent; empty if the caller must ask the MRC.
+   */
+  public Optional<Attributes> reopenLocally(long inode) {
+    DelegationClient holder = context.holder();
+    Optional<Attributes> file =
+        holder.isDeferred(inode) && holder.isClaimed(inode)
+            ? holder.attributes(inode).filter(a -> a.nlink() > 0)
+            : Optional.empty();
+    return file.filter(
+        _ -> flusher(PartitionId.numberOf(inode)).filter(f -> f.reopenLocally(inode)).isPresent());
+  }
+
+  /**
+   * Closes an open that the MRC has not counted; returns false if the caller must notify the MRC.
+   */
   public boolean closeLocally(long inode) {
     return flusher(PartitionId.numberOf(inode)).filter(c -> c.closeLocally(inode)).isPresent();
   }

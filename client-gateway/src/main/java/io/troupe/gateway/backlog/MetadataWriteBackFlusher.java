@@ -166,6 +166,10 @@ final class MetadataWriteBackFlusher {
     return backlog.closeLocally(inode);
   }
 
+  boolean reopenLocally(long inode) {
+    return !isClosed && backlog.reopenLocally(inode);
+  }
+
   boolean isUnsent(long inode) {
     return backlog.isUnsent(inode);
   }
@@ -229,7 +233,7 @@ final class MetadataWriteBackFlusher {
 
   private void send(MetadataWriteBackQueue.Batch batch) {
     WriteBackOpenCounts opens = context.opens().get();
-    opens.flushCloses(partition);
+    WriteBackOpenCounts.CarriedCloses closes = opens.takeCloses(partition);
     Map<Long, Consumer<Boolean>> counting = new HashMap<>();
     batch.opens().forEach((inode, number) -> counting.put(number, opens.beginOpen(inode)));
     long holder = entry.file().holder();
@@ -248,12 +252,23 @@ final class MetadataWriteBackFlusher {
                         open,
                         opens.session(),
                         r,
-                        Optional.empty()));
+                        Optional.empty(),
+                        closes.incarnation(),
+                        closes.number(),
+                        closes.inodes()));
     var unused =
         answer
             .exceptionally(
                 failure -> Result.failed(Errno.EIO, "cannot send the request: " + failure))
-            .thenAccept(result -> onReply(batch, counting, result));
+            .thenAccept(
+                result -> {
+                  closes
+                      .onReply()
+                      .accept(
+                          result instanceof Result.Ok<WriteBackBatchAck>(var ack)
+                              && ack.hasClosed());
+                  onReply(batch, counting, result);
+                });
   }
 
   private void onReply(

@@ -90,6 +90,9 @@ final class MetadataWriteBackQueue {
   /** The subset of {@link #open} that was sent to the MRC, which may have counted them. */
   private final Set<Long> sent = new HashSet<>();
 
+  /** Further opens that share the one of a file's create, also after the MRC has counted that. */
+  private final Map<Long, Integer> sharedOpens = new HashMap<>();
+
   private final Set<Long> closed = new HashSet<>();
   private Optional<Batch> inFlight = Optional.empty();
   private long last;
@@ -193,8 +196,32 @@ final class MetadataWriteBackQueue {
     return open.containsKey(inode) && !sent.contains(inode);
   }
 
-  /** Closes the open that created a file; returns false if the caller must notify the MRC. */
+  /** Opens a file again, unless its create has been part of a batch. */
+  boolean reopenLocally(long inode) {
+    for (QueuedChange queued : waiting.reversed()) {
+      long number = queued.logged().number();
+      if (number <= lastBatched) {
+        break;
+      }
+      if (queued.logged().change() instanceof BufferedMetadataChange.Make made
+          && made.inode() == inode) {
+        if (open.putIfAbsent(inode, number) != null) {
+          sharedOpens.merge(inode, 1, Integer::sum);
+        }
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Closes an open that the MRC has not counted; returns false if the caller must notify the MRC.
+   */
   boolean closeLocally(long inode) {
+    if (sharedOpens.containsKey(inode)) {
+      sharedOpens.computeIfPresent(inode, (_, count) -> count > 1 ? count - 1 : null);
+      return true;
+    }
     if (sent.contains(inode)) {
       return closed.add(inode);
     }

@@ -5,8 +5,11 @@ import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -42,6 +45,23 @@ public interface WriteBackOpenCounts {
   /** Releases a counted open. */
   void close(long inode);
 
-  /** Sends the pending closes, because the MRC deletes a file faster if it is not open. */
-  void flushCloses(PartitionId partition);
+  /**
+   * Takes the pending closes for a batch to carry, because the MRC deletes a file faster if it is
+   * not open. Sends them at once if a batch cannot carry them.
+   */
+  CarriedCloses takeCloses(PartitionId partition);
+
+  /**
+   * The components of a {@link io.troupe.actors.volume.VolumeCommand.CloseFiles}.
+   *
+   * @param onReply must be called once, with whether the MRC has applied the closes
+   */
+  record CarriedCloses(
+      Optional<PartitionServerIncarnation> incarnation,
+      long number,
+      List<Long> inodes,
+      Consumer<Boolean> onReply) {
+    public static final CarriedCloses NONE =
+        new CarriedCloses(Optional.empty(), 0, List.of(), _ -> {});
+  }
 }

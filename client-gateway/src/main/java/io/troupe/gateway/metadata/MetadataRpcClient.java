@@ -314,6 +314,11 @@ public final class MetadataRpcClient implements AdminRequest.PartitionClient {
     return holder.get().map(DelegationClient::changes).orElse(0L);
   }
 
+  /** Neither an MRC of release 0.3 nor the gate of a restricted key keeps the closes in a batch. */
+  public boolean batchesCarryCloses() {
+    return ClusterFeature.SAFE_WRITE_BACK.isEnabled(cluster.view()) && !cluster.isLimited();
+  }
+
   /** Whether reads may be stale. */
   public boolean isRelaxed() {
     return relaxed.isPresent();

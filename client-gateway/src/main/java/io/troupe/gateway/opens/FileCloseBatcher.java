@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Sends closes to the MRC in batches. No caller waits for them, and single requests would delay
@@ -52,6 +53,11 @@ public final class FileCloseBatcher {
     if (inodes != null) {
       sender.send(partition, inodes);
     }
+  }
+
+  /** Removes and returns the partition's queued closes. */
+  List<Long> take(PartitionId partition) {
+    return Objects.requireNonNullElse(waiting.remove(partition), List.of());
   }
 
   public void sendAll() {

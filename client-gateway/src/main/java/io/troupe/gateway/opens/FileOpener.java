@@ -7,6 +7,7 @@ import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -306,7 +307,20 @@ public final class FileOpener implements WriteBackOpenCounts {
   }
 
   private CompletionStage<Result<Opened>> openWithoutTruncate(long inode, long since) {
-    return then(openAtMrc(inode), d -> toHandle(d, since));
+    return reopenLocally(inode)
+        .map(AsyncResultCombinators::ok)
+        .orElseGet(() -> then(openAtMrc(inode), d -> toHandle(d, since)));
+  }
+
+  /** Opens a new file whose create is still buffered, as rsync does to set its attributes. */
+  private Optional<Opened> reopenLocally(long inode) {
+    OpenInode open = openFileTable.ofInode(inode);
+    return open == null || closed || !open.content().target().ready()
+        ? Optional.empty()
+        : changes
+            .backlogs()
+            .flatMap(b -> b.reopenLocally(inode))
+            .map(a -> new Opened(openFileTable.addHandle(open), openFileTable.overlay(a)));
   }
 
   /** Sends the open and the truncate in parallel, since they are independent. */
@@ -464,6 +478,9 @@ public final class FileOpener implements WriteBackOpenCounts {
     if (!openFileTable.isOpen(inode)) {
       return failed(Errno.EBADF, "inode " + inode + " is not open");
     }
+    if (opens.isClosing(partition, inode)) {
+      opens.resendCloses(partition);
+    }
     OpenCountStateMachine.ClaimContext claimContext = opens.beginLockClaim(partition, inode);
     CompletionStage<Result<Done>> claimed =
         mrc.askWhen(
@@ -533,8 +550,12 @@ public final class FileOpener implements WriteBackOpenCounts {
   }
 
   @Override
-  public void flushCloses(PartitionId partition) {
+  public CarriedCloses takeCloses(PartitionId partition) {
+    if (mrc.batchesCarryCloses()) {
+      return opens.carry(partition, closeBatcher.take(partition));
+    }
     closeBatcher.send(partition);
+    return CarriedCloses.NONE;
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.WriteBackOpenCounts.CarriedCloses;
 import io.troupe.gateway.io.BackgroundExceptionHandler;
 import io.troupe.gateway.rpc.ClusterRpcClient;
 import io.troupe.gateway.session.SessionLeaseRenewer;
@@ -202,6 +203,36 @@ public final class OpenCountReporter {
     send(partition, stateOf(partition).close(inodes));
   }
 
+  /**
+   * Like {@link #close}, but another request carries the closes. If it fails, they are resent
+   * alone.
+   */
+  CarriedCloses carry(PartitionId partition, List<Long> inodes) {
+    Optional<OpenCountStateMachine.CloseBatch> next = stateOf(partition).close(inodes);
+    if (next.isEmpty()) {
+      return CarriedCloses.NONE;
+    }
+    OpenCountStateMachine.CloseBatch closes = next.get();
+    // The next tick resends them, in case the request waits for a disk.
+    stateOf(partition).onCloseFailed(closes);
+    return new CarriedCloses(
+        Optional.of(closes.incarnation()),
+        closes.number(),
+        closes.inodes(),
+        isApplied -> {
+          if (isApplied) {
+            onCloseReply(partition, closes, Result.ok(Done.DONE));
+          } else {
+            resendCloses(partition);
+          }
+        });
+  }
+
+  /** Sends the closes that are unanswered, or that another request carries. */
+  void resendCloses(PartitionId partition) {
+    stateOf(partition).takeResends().forEach(closes -> send(partition, closes));
+  }
+
   /** Whether all closes were sent. */
   public boolean isIdle() {
     return partitions.values().stream().noneMatch(OpenCountStateMachine::hasQueuedCloses);
@@ -214,7 +245,7 @@ public final class OpenCountReporter {
   public void tick() {
     for (PartitionId partition : List.copyOf(partitions.keySet())) {
       boolean shouldPoll = stateOf(partition).beginPoll();
-      stateOf(partition).takeResends().forEach(closeBatch -> send(partition, closeBatch));
+      resendCloses(partition);
       if (shouldPoll) {
         checkIncarnation(partition);
       }
@@ -309,18 +340,20 @@ public final class OpenCountReporter {
             r ->
                 new VolumeCommand.CloseFiles(
                     closes.incarnation(), closes.number(), closes.inodes(), session, r));
-    s.thenAccept(
-        result -> {
-          Optional<OpenCountStateMachine.CloseBatch> next = Optional.empty();
-          if (result instanceof Result.Ok<Done>) {
-            next = stateOf(partition).onClosed(closes);
-          } else if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
-            stateOf(partition).onCloseStale(closes);
-          } else {
-            stateOf(partition).onCloseFailed(closes);
-          }
-          reportNextPage(partition);
-          send(partition, next);
-        });
+    s.thenAccept(result -> onCloseReply(partition, closes, result));
+  }
+
+  private void onCloseReply(
+      PartitionId partition, OpenCountStateMachine.CloseBatch closes, Result<Done> result) {
+    Optional<OpenCountStateMachine.CloseBatch> next = Optional.empty();
+    if (result instanceof Result.Ok<Done>) {
+      next = stateOf(partition).onClosed(closes);
+    } else if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
+      stateOf(partition).onCloseStale(closes);
+    } else {
+      stateOf(partition).onCloseFailed(closes);
+    }
+    reportNextPage(partition);
+    send(partition, next);
   }
 }

@@ -227,19 +227,21 @@ public final class OpenFileTable {
                 return null;
               }
               OpenInode o = current == null ? inodeFactory.apply(file, d) : current;
-              if (o.releasedAt().isPresent()) {
-                unflushed--;
-              }
-              o.handleAdded();
               o.content().applyDescription(d);
               return o;
             });
-    if (open == null) {
-      return OptionalLong.empty();
+    return open == null ? OptionalLong.empty() : OptionalLong.of(addHandle(open));
+  }
+
+  /** Adds a handle to a file of this table. */
+  long addHandle(OpenInode open) {
+    if (open.releasedAt().isPresent()) {
+      unflushed--;
     }
+    open.handleAdded();
     long handle = nextHandle++;
     byHandle.put(handle, new Handle(open));
-    return OptionalLong.of(handle);
+    return handle;
   }
 
   /** Reserves the handle numbers up to that one for {@link #renumber}. */

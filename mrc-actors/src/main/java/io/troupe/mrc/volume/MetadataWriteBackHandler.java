@@ -126,6 +126,10 @@ final class MetadataWriteBackHandler {
     Set<Long> created = new HashSet<>();
     Set<Long> filesWithVouchers = new HashSet<>();
     delegations.claims().markAlive(c.holder());
+    // The client resends the closes alone, so a retry could apply them to a later session.
+    boolean hasClosed =
+        attempt.filter(RequestAttemptContext::again).isEmpty()
+            && partitionOpenFileTracker.closeBefore(c);
     QueuedMetadataChange<WriteBackBatchAck> replay =
         QueuedMetadataChange.<WriteBackBatchAck>reclaimingAndOpening(
                 n -> {
@@ -160,7 +164,8 @@ final class MetadataWriteBackHandler {
                                               && !(directories.isOverflowing()
                                                   && !created.isEmpty()),
                                           t.refusedFrom(),
-                                          t.isSetAside())));
+                                          t.isSetAside(),
+                                          hasClosed)));
                 })
             .by(new ChangeRecallPolicy(c.holder(), ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
             .grantingExclusive(taken -> List.copyOf(created));

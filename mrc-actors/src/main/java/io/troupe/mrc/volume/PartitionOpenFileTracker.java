@@ -252,6 +252,21 @@ final class PartitionOpenFileTracker implements MetadataChangeBatcher.OpenFileHo
     }
   }
 
+  /**
+   * Applies the closes that came with a batch; returns false if the client must send them itself.
+   */
+  boolean closeBefore(VolumeCommand.HandOver c) {
+    return c.closeIncarnation().isPresent()
+        && close(
+                new VolumeCommand.CloseFiles(
+                    c.closeIncarnation().get(),
+                    c.closeNumber(),
+                    c.closes(),
+                    c.session(),
+                    context.ignoreRef()))
+            instanceof Result.Ok<Done>;
+  }
+
   Result<Done> close(VolumeCommand.CloseFiles c) {
     if (!c.incarnation().equals(incarnation)) {
       return staleIncarnation();

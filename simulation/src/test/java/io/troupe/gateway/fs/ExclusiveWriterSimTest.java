@@ -1,6 +1,7 @@
 package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -30,7 +31,7 @@ final class ExclusiveWriterSimTest {
     final ScriptedClusterSim sim;
     final Name name;
     final long inode;
-    final long handle;
+    long handle;
     byte[] expected = {};
     int writes;
 
@@ -101,6 +102,24 @@ final class ExclusiveWriterSimTest {
       call(fs -> fs.flush(handle));
       call(fs -> fs.release(handle));
       sim.first.released(handle);
+    }
+
+    long openAgain() {
+      long other = call(fs -> fs.open(inode, false)).handle();
+      sim.first.opened(other, inode);
+      return other;
+    }
+
+    /** Replaces the handle, either after its close or before it. */
+    void reopen(boolean closesFirst) {
+      if (closesFirst) {
+        close();
+        handle = openAgain();
+      } else {
+        long next = openAgain();
+        close();
+        handle = next;
+      }
     }
 
     void check(int offset, int length) {
@@ -197,6 +216,68 @@ final class ExclusiveWriterSimTest {
   }
 
   @Test
+  void aNewFileIsReopenedWithoutARoundTrip() throws IOException {
+    NewFile first = newFile(1, true);
+    AtomicInteger names = new AtomicInteger();
+    for (int i = 1; i <= 60; i++) { // caches the absence of the names
+      Name name = Name.of("copy" + i);
+      var unused = first.sim.call(first.sim.first, fs -> fs.lookup(ROOT, name));
+    }
+
+    long trips =
+        usualRoundTrips(
+            first,
+            () -> {
+              NewFile file = new NewFile(first.sim, "copy" + names.incrementAndGet());
+              file.write(0, 100);
+              file.reopen(true);
+              file.reopen(false);
+              file.close();
+            });
+
+    assertThat(trips).isZero();
+  }
+
+  @Test
+  void aReopenedFileOutlivesItsNameUntilItsLastClose() throws IOException {
+    NewFile file = newFile(1, true);
+    ScriptedClusterSim sim = file.sim;
+    file.write(0, 100);
+    file.reopen(true);
+    long last = file.openAgain();
+    sim.call(sim.second, fs -> fs.unlink(ROOT, file.name)).orThrow();
+
+    file.close();
+    sim.pass(60);
+    file.handle = last;
+    file.check(0, 100);
+    assertThat(sim.call(sim.second, fs -> fs.getAttributes(file.inode)))
+        .isInstanceOf(Result.Ok.class);
+
+    file.close();
+    sim.pass(60);
+    assertThat(sim.call(sim.second, fs -> fs.getAttributes(file.inode)))
+        .isInstanceOf(Result.Failed.class);
+  }
+
+  @Test
+  void aBatchCarriesTheCloseOfTheFileThatItRemoves() throws IOException {
+    NewFile earlier = newFile(1, true);
+    ScriptedClusterSim sim = earlier.sim;
+    sim.pass(60); // ends the MRC's grace period
+    sim.cluster.setNetwork(SimNetworkLink.Profile.IN_ORDER);
+    IntStream.range(0, 12).forEach(i -> new NewFile(sim, "burst" + i).close());
+    NewFile file = new NewFile(sim, "journal");
+    file.sync();
+    file.close();
+    file.call(fs -> fs.unlink(ROOT, file.name));
+
+    file.call(fs -> fs.fsyncDirectory(ROOT));
+
+    assertThatThrownBy(() -> sim.cluster.mrc.describe(file.inode)).hasMessageContaining("ENOENT");
+  }
+
+  @Test
   void onlyATruncateOfDataThatWasSentNeedsTheMrc() throws IOException {
     NewFile file = newFile(1, false);
     file.write(0, 300);
@@ -273,6 +354,8 @@ final class ExclusiveWriterSimTest {
     } else if (what < 35) {
       int newSize = random.nextBoolean() ? offset : Math.max(0, size - length / 2);
       localCuts.addAndGet(file.truncate(newSize) && newSize < size ? 1 : 0);
+    } else if (what < 40) {
+      file.reopen(random.nextBoolean());
     } else if (what < 50) {
       file.check(random.nextBoolean() ? 0 : offset, 8 * length);
     } else if (what < 54) {

@@ -53,7 +53,16 @@ final class BacklogRefusalChecker {
     return new VolumeCommand.Once(
         attempt,
         new VolumeCommand.HandOver(
-            c.holder(), c.first(), c.changes(), c.opens(), c.session(), checked, Optional.empty()));
+            c.holder(),
+            c.first(),
+            c.changes(),
+            c.opens(),
+            c.session(),
+            checked,
+            Optional.empty(),
+            c.closeIncarnation(),
+            c.closeNumber(),
+            c.closes()));
   }
 
   private void check(VolumeCommand.HandOver c, WriteBackBatchAck taken) {

@@ -232,7 +232,9 @@ final class SimCachingMount extends StubClusterRpcClient
   }
 
   @Override
-  public void flushCloses(PartitionId partition) {}
+  public CarriedCloses takeCloses(PartitionId partition) {
+    return CarriedCloses.NONE;
+  }
 
   @Override
   public List<Long> files() {
