@@ -3,6 +3,7 @@ package io.troupe.node;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.node.cli.TroupeCommand;
+import io.troupe.node.runtime.CompilerThreadPriority;
 import io.troupe.node.runtime.HeapTrimmer;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +35,7 @@ public final class Main {
     Thread.setDefaultUncaughtExceptionHandler(
         (thread, reason) -> onUncaughtException(log, thread, reason));
     HeapTrimmer.startIfEnabled();
+    CompilerThreadPriority.lowerIfEnabled();
     System.exit(TroupeCommand.run(args));
   }
 

@@ -35,6 +35,17 @@ final class JvmCommandLine {
       List.of(
           "-XX:TieredStopAtLevel=1", "-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTReplayTraining");
 
+  private static final List<String> LONG_LIVED =
+      List.of(
+          "-Dio.troupe.defer-compiler=true", "-XX:+UseTransparentHugePages", "-Xlog:pagesize=off");
+
+  private static final List<String> CIPHER_COMPILATION =
+      List.of(
+          "-XX:CompileCommand=quiet",
+          "-XX:CompileCommand=CompileThresholdScaling,com/sun/crypto/*.*,0.1",
+          "-XX:CompileCommand=BackgroundCompilation,com/sun/crypto/provider/GHASH.update,false",
+          "-XX:CompileCommand=BackgroundCompilation,com/sun/crypto/provider/CounterMode.crypt,false");
+
   // Tests run from class directories, and pass the node's jar and cache in these properties.
   private static final String JAR_PROPERTY = "troupe.bench.jar";
   private static final String CACHE_PROPERTY = "troupe.bench.cache";
@@ -58,8 +69,11 @@ final class JvmCommandLine {
     Optional<Path> jar = fatJar(classPath);
     Optional<Path> cache = jar.flatMap(j -> cacheFor(subcommand, j));
     if (cache.isPresent()) {
+      words.addAll(CIPHER_COMPILATION);
+      if (List.of("node", "mount", "up").contains(subcommand)) {
+        words.addAll(LONG_LIVED);
+      }
       if (subcommand.equals("node")) {
-        words.add("-XX:CompileCommand=quiet");
         for (String library :
             List.of("java", "jdk", "sun", "scala", "org/apache", "com/typesafe")) {
           words.add("-XX:CompileCommand=CompileThresholdScaling," + library + "/*.*,8.0");
@@ -72,7 +86,8 @@ final class JvmCommandLine {
               "-XX:+UnlockDiagnosticVMOptions",
               "-XX:ArchiveRelocationMode=0",
               "-XX:Tier0ProfileDelayFactor=1",
-              "-XX:Tier2ProfileDelayFactor=1",
+              "-XX:Tier2ProfileDelayFactor=50",
+              "-XX:Tier4InvocationThreshold=2000",
               "-XX:Tier0InvokeNotifyFreqLog=4",
               "-XX:Tier2InvokeNotifyFreqLog=8",
               "-jar",

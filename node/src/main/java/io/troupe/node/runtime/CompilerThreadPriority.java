@@ -1,0 +1,100 @@
+package io.troupe.node.runtime;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import java.io.IOException;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.invoke.MethodHandle;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import javax.crypto.Cipher;
+import javax.crypto.spec.SecretKeySpec;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets requests run ahead of the JVM's optimizing compiler, which occupies a core during a
+ * process's first minute. The JVM's own flag for this would also slow the fast compiler, and warns
+ * unless the user is root.
+ */
+public final class CompilerThreadPriority {
+  private static final Logger LOG = LoggerFactory.getLogger(CompilerThreadPriority.class);
+
+  /** The compiler must not starve, because TLS is slow without it and safepoints wait for it. */
+  private static final int NICE_INCREMENT = 10;
+
+  /**
+   * With more, the compiler delays nothing, and starts further threads that inherit its priority.
+   */
+  private static final int MAX_PROCESSORS = 3;
+
+  private static final int CIPHER_CALLS = 2_000;
+  private static final int PRIO_PROCESS = 0;
+
+  private CompilerThreadPriority() {}
+
+  /** Lowers the priority in the background, if {@code bin/troupe} has asked for it. */
+  public static void lowerIfEnabled() {
+    if (Boolean.getBoolean("io.troupe.defer-compiler")
+        && Runtime.getRuntime().availableProcessors() <= MAX_PROCESSORS) {
+      Thread.ofPlatform()
+          .daemon()
+          .name("compiler-priority")
+          .start(CompilerThreadPriority::lowerAll);
+    }
+  }
+
+  /** The first TLS threads wait for the cipher's compilation, so it must precede the change. */
+  private static void compileCipher() throws GeneralSecurityException {
+    byte[] block = new byte[16];
+    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+    cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(block, "AES"));
+    for (int i = 0; i < CIPHER_CALLS; i++) {
+      byte[] unused = cipher.update(block);
+    }
+  }
+
+  private static void lowerAll() {
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
+      compileCipher();
+      for (Path thread : threads) {
+        if (isOptimizingCompiler(thread)) {
+          lower(Integer.parseInt(String.valueOf(thread.getFileName())));
+        }
+      }
+    } catch (IOException | GeneralSecurityException e) {
+      LOG.debug("event=compiler-priority-unchanged", e);
+    }
+  }
+
+  private static boolean isOptimizingCompiler(Path thread) {
+    try {
+      return Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1)
+          .startsWith("C2 Compiler");
+    } catch (IOException e) {
+      return false; // the thread has ended
+    }
+  }
+
+  private static void lower(int thread) {
+    MethodHandle get = link("getpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+    MethodHandle set =
+        link("setpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+    try {
+      int callersNice = (int) get.invokeExact(PRIO_PROCESS, 0);
+      int unused = (int) set.invokeExact(PRIO_PROCESS, thread, callersNice + NICE_INCREMENT);
+    } catch (Throwable e) {
+      throw new IllegalStateException("setpriority", e);
+    }
+  }
+
+  @SuppressWarnings("restricted") // the descriptors match the man pages
+  private static MethodHandle link(String name, FunctionDescriptor descriptor) {
+    Linker linker = Linker.nativeLinker();
+    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor);
+  }
+}
