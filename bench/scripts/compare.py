@@ -25,6 +25,8 @@ import results
 
 HERE = Path(__file__).resolve().parent
 PEERS = sorted(script.stem for script in (HERE / "peers").glob("*.sh") if script.stem != "common")
+FIRST_PASS_FIGURES = ["seqwrite_1m_fsync_MiB_per_s", "seqread_1m_cold_MiB_per_s", "fsync_4k_iops",
+                      "osync_1000_appends_seconds", "work_untar_seconds", "sqlite_500_inserts_seconds"]
 
 
 class Failure(Exception):
@@ -109,6 +111,7 @@ def run_workload(directory, scratch, options):
     figures = run_pass(directory, scratch, options, parts)
     if first:
         figures["first_creates_ops_per_s"] = first["md_dir_1t_create_ops_per_s"]
+        figures |= {f"first_{figure}": first[figure] for figure in FIRST_PASS_FIGURES}
     return figures
 
 

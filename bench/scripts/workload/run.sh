@@ -82,11 +82,15 @@ if [[ $PARTS == *,md,* ]]; then
 fi
 
 # ---- fio
-# fio1 NAME OPTION...: runs one job, and writes its results to $TMP/NAME.json.
+# Prints the processor seconds that the whole machine has used.
+busy() { awk -v hz="$(getconf CLK_TCK)" '/^cpu /{printf "%.2f", ($2 + $3 + $4 + $7 + $8) / hz}' /proc/stat; }
+# fio1 NAME OPTION...: runs one job, writes its results to $TMP/NAME.json, and sets $CPU to the machine's processor seconds.
 fio1() {
-    local n=$1; shift
+    local n=$1 before; shift
+    before=$(busy)
     timeout -k 5 90 "${AS[@]}" fio --name="$n" --directory="$W/fio" --ioengine=psync --fallocate=none --thread=1 \
-        --output-format=json --output="$TMP/$n.json" "$@" >"$TMP/out" 2>"$TMP/err" && return 0
+        --output-format=json --output="$TMP/$n.json" "$@" >"$TMP/out" 2>"$TMP/err" &&
+        CPU=$(sub "$before" "$(busy)") && return 0
     fail "$n: $(tail -c 200 "$TMP/err" | tr '\n' ' ')"; return 1
 }
 # fj NAME EXPRESSION: computes a figure from the read (r), write (w) and sync (s) results of a job.
@@ -100,9 +104,11 @@ PY
 if [[ $PARTS == *,fio,* ]]; then
     "${AS[@]}" mkdir "$W/fio"
     fio1 seqwrite --filename=big --rw=write --bs=1m --size=${FIO_MIB}m --end_fsync=1 &&
+        put cpu_per_GiB_written_seconds "$(fj seqwrite "$CPU * 1024 / $FIO_MIB")" &&
         put seqwrite_1m_fsync_MiB_per_s "$(fj seqwrite 'w["io_kbytes"]/1024/(max(1, w["runtime"])/1000)')"
     drop
     fio1 seqread --filename=big --rw=read --bs=1m --size=${FIO_MIB}m &&
+        put cpu_per_GiB_read_seconds "$(fj seqread "$CPU * 1024 / $FIO_MIB")" &&
         put seqread_1m_cold_MiB_per_s "$(fj seqread 'r["bw"]/1024')"
     fio1 seqread2 --filename=big --rw=read --bs=1m --size=${FIO_MIB}m --invalidate=0 &&
         put seqread_1m_again_MiB_per_s "$(fj seqread2 'r["bw"]/1024')"
@@ -118,6 +124,7 @@ if [[ $PARTS == *,fio,* ]]; then
     fio1 randwrite --filename=big --rw=randwrite --bs=4k --size=${FIO_MIB}m --io_size=32m "$(runtime 8)" --end_fsync=1 &&
         put randwrite_4k_fsync_at_end_iops "$(fj randwrite 'w["total_ios"]/(max(1, w["runtime"])/1000)')"
     fio1 fsync4k --filename=log --rw=write --bs=4k --size=64m --fsync=1 "$(runtime 5)" --time_based && {
+        put cpu_per_fsync_us "$(fj fsync4k "$CPU * 1e6 / max(1, w['total_ios'])")"
         put fsync_4k_iops "$(fj fsync4k 'w["iops"]')"
         put fsync_4k_sync_p50_us "$(fj fsync4k 's["lat_ns"]["percentile"]["50.000000"]/1000')"
         put fsync_4k_sync_p99_us "$(fj fsync4k 's["lat_ns"]["percentile"]["99.000000"]/1000')"
