@@ -8,22 +8,18 @@ import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectTarget;
-import io.troupe.actors.time.Deadline;
 import io.troupe.transport.ObjectStreamClient;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** A client of the object stream. */
 final class ObjectStreamBenchClient implements BenchTransport, AutoCloseable {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
-  private static final long WAIT_SECONDS = 10;
-  private static final long CONNECT_SECONDS = 60;
+  private static final long WAIT_SECONDS = 3 * ObjectStreamBenchServer.TIMEOUT.toSeconds();
 
   private record InFlightRequest(
       Kind kind, MemorySegment payload, long number, Future<Result<ObjectIoResult>> done) {}
@@ -38,11 +34,6 @@ final class ObjectStreamBenchClient implements BenchTransport, AutoCloseable {
     this.client = ObjectStreamClient.start(server.settings());
     for (int i = 0; i < WINDOW; i++) {
       buffers[i] = PayloadStamper.allocate(1 << 20);
-    }
-    // The first handshake of a JVM may exceed the request timeout.
-    Deadline deadline = Deadline.after(Duration.ofSeconds(CONNECT_SECONDS));
-    while (!client.isReachable(endpoint) && !deadline.hasExpired()) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
   }
 

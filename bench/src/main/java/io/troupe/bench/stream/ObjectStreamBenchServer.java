@@ -13,6 +13,12 @@ import java.time.Duration;
 
 /** An object stream server without an OSD. It replies on the polling thread. */
 final class ObjectStreamBenchServer implements AutoCloseable {
+  /**
+   * Unlike a mount, the benchmark retries nothing, and TLS can be as slow as 1 MiB/s in a cold JVM
+   * on a busy machine.
+   */
+  static final Duration TIMEOUT = Duration.ofMinutes(1);
+
   private static final int WINDOW_BYTES = 6 << 20;
   private static final int MAX_BYTES = 1 << 20;
   private static final long INCARNATION = 1;
@@ -29,7 +35,7 @@ final class ObjectStreamBenchServer implements AutoCloseable {
     this.server = ObjectStreamServer.start(settings, "127.0.0.1", this::serve);
   }
 
-  /** Starts a server with the defaults of application.conf. */
+  /** Starts a server with the sizes of application.conf. */
   static ObjectStreamBenchServer start(Path shared, TlsContext tlsContext) {
     return new ObjectStreamBenchServer(
         new ObjectStreamSettings(
@@ -37,10 +43,10 @@ final class ObjectStreamBenchServer implements AutoCloseable {
             WINDOW_BYTES,
             64,
             4096,
-            Duration.ofSeconds(5),
-            Duration.ofSeconds(3),
-            Duration.ofSeconds(3),
-            Duration.ofSeconds(2),
+            TIMEOUT,
+            TIMEOUT,
+            TIMEOUT,
+            TIMEOUT,
             Duration.ofMinutes(1),
             1024,
             256 << 20,
