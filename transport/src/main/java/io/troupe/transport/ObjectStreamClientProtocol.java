@@ -301,6 +301,11 @@ final class ObjectStreamClientProtocol implements FrameAssembler.FrameHandler {
     if (frame.connection() != identity.connection() || hasEnded()) {
       return Optional.empty();
     }
+    if (frame.version() == ObjectStreamFrameHeader.VERSION_IN_TLS
+        && (out == null || !out.isTls())) {
+      malformed(session, "a frame without a checksum outside TLS");
+      return Optional.empty();
+    }
     return switch (frame.body()) {
       case FrameBody.Welcome(FrameBody.Grant grant) -> {
         if (phase != Phase.OPEN) {

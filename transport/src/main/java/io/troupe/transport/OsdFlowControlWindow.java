@@ -165,7 +165,7 @@ final class OsdFlowControlWindow {
                   ? SubmitResult.UNDER_WAY
                   : entered;
             });
-    if (result != SubmitResult.UNDER_WAY) {
+    if (result != SubmitResult.UNDER_WAY && !isBackPressured()) {
       pump(now); // a reply may have made room, and found the lock taken
     }
     runDeferredCompletions();
@@ -250,6 +250,9 @@ final class OsdFlowControlWindow {
     long waitsUntil;
     long startDeadline;
     synchronized (this) {
+      if (!maySend()) {
+        return true; // the OSD has shrunk the window
+      }
       to = Objects.requireNonNull(out);
       version = frameVersion;
       p = queued.remove();

@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -61,6 +62,37 @@ final class FrameVersionNegotiationTest {
         .allMatch(frame -> frame.version() == agreed)
         .anyMatch(frame -> frame.body() instanceof FrameBody.Pong)
         .anyMatch(frame -> frame.body() instanceof FrameBody.Bye);
+  }
+
+  @Test
+  void aClientRejectsAFrameWithoutAChecksumOutsideTls() {
+    var client =
+        new ObjectStreamClientProtocol(
+            new ObjectStreamClientProtocol.ConnectionIdentity(1, 1, 1, 10_000, "sim"),
+            ObjectStreamSettingsFixture.of(""),
+            () -> 0);
+
+    client.begin(
+        new FrameSink() {
+          @Override
+          public SendResult trySend(ObjectStreamFrameHeader frame, MemorySegment payload) {
+            return SendResult.DONE;
+          }
+
+          @Override
+          public void close() {}
+        },
+        MemorySegment.NULL,
+        0);
+
+    var receiver =
+        client.begin(
+            ObjectStreamFrameHeader.control(
+                ObjectStreamFrameHeader.VERSION_IN_TLS, 1, new FrameBody.Bye()),
+            0);
+
+    assertThat(receiver).isEmpty();
+    assertThat(client.endReason()).contains("without a checksum");
   }
 
   private FrameSink offering(int version, FrameSink osd) {
