@@ -10,7 +10,9 @@ final class HeapTrimmerTest {
   private final List<Long> collectedAtMib = new ArrayList<>();
   private long heapMib = 64;
 
-  private final HeapTrimmer trimmer = new HeapTrimmer(() -> heapMib << 20, this::collect);
+  private long freeMib;
+  private final HeapTrimmer trimmer =
+      new HeapTrimmer(() -> heapMib << 20, () -> freeMib << 20, this::collect);
 
   private void collect() {
     collectedAtMib.add(heapMib);
@@ -25,8 +27,29 @@ final class HeapTrimmerTest {
   }
 
   @Test
+  void aBusyProcessPostponesTheCollectionUnlessItsHeapIsNearTheLimit() {
+    for (int i = 0; i < HeapTrimmer.MAX_BUSY_CHECKS; i++) {
+      allocate(150);
+    }
+    assertThat(collectedAtMib).isEmpty();
+
+    allocate(150);
+    allocate(220);
+
+    assertThat(collectedAtMib).containsExactly(150L, 220L);
+  }
+
+  private void allocate(long sizeMib) {
+    freeMib = (freeMib + 7) % 30;
+    observe(sizeMib);
+  }
+
+  @Test
   void collectsOnceAfterABurst() {
-    observe(100, 100, 150, 200, 201, 80, 80, 120, 120);
+    observe(100, 100);
+    allocate(150);
+    allocate(200);
+    observe(201, 201, 80, 80, 120, 120);
 
     assertThat(collectedAtMib).containsExactly(201L);
   }
