@@ -25,14 +25,14 @@ import java.util.function.Supplier;
  * Has File entities extend their layouts ahead of this client's writes. Confined to the gateway
  * actor.
  */
-public record LayoutGrowthClient(
-    FileAllocationQueries space,
-    Timer timer,
-    Supplier<CompletionStage<Result<Long>>> volumeFreeBytes) {
+public final class LayoutGrowthClient {
   private static final long PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** A new span costs a few fsyncs, which a smaller file would not win back. */
   private static final long MIN_STRIPED_BYTES = 4 << 20;
+
+  /** For this long after one file has saturated its replica set, the next files expect the same. */
+  private static final long SATURATED_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** The requests of one open file. */
   static final class State {
@@ -46,6 +46,25 @@ public record LayoutGrowthClient(
 
     /** No request that is merely a precaution is sent until then. */
     private OptionalLong pausedUntilNanos = OptionalLong.empty();
+  }
+
+  private final FileAllocationQueries space;
+  private final Timer timer;
+  private final Supplier<CompletionStage<Result<Long>>> volumeFreeBytes;
+  private long saturatedUntilNanos;
+
+  public LayoutGrowthClient(
+      FileAllocationQueries space,
+      Timer timer,
+      Supplier<CompletionStage<Result<Long>>> volumeFreeBytes) {
+    this.space = space;
+    this.timer = timer;
+    this.volumeFreeBytes = volumeFreeBytes;
+    this.saturatedUntilNanos = timer.nanos();
+  }
+
+  public FileAllocationQueries space() {
+    return space;
   }
 
   /**
@@ -69,7 +88,7 @@ public record LayoutGrowthClient(
     long placed = file.layout().writableBytes();
     if (meetsFillingOsd(file, offset, end)) {
       var unused = request(open, end, true);
-    } else if (state.writer.isSaturated()
+    } else if (timer.nanos() - saturatedUntilNanos < 0
         && offset >= MIN_STRIPED_BYTES
         && mayStripeEarly(open)
         && space.fansOut(layout.osdOf(0))) {
@@ -108,6 +127,10 @@ public record LayoutGrowthClient(
             (result, _) -> {
               if (result instanceof Result.Ok<T> && open.content().sizeBytes() > sizeBefore) {
                 open.growth().writer.written(bytes, startNanos, timer.nanos());
+                if (open.growth().writer.isSaturated()
+                    && space.fansOut(open.content().target().xlocs().osdOf(0))) {
+                  saturatedUntilNanos = timer.nanos() + SATURATED_NANOS;
+                }
               }
             });
   }

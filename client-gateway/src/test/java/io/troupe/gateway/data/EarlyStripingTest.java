@@ -101,7 +101,7 @@ final class EarlyStripingTest {
   }
 
   private final LayoutGrowthClient growth;
-  private final OpenInode open;
+  private OpenInode open;
 
   EarlyStripingTest() {
     Cluster cluster = new Cluster();
@@ -110,6 +110,10 @@ final class EarlyStripingTest {
     growth =
         new LayoutGrowthClient(
             new FileAllocationQueries(cluster, mrc), timer, () -> AsyncResultCombinators.ok(0L));
+    open = newFile(mrc);
+  }
+
+  private static OpenInode newFile(MetadataRpcClient mrc) {
     FileTime time = FileTime.EPOCH;
     var file =
         new AttributesAndLayout(
@@ -117,13 +121,12 @@ final class EarlyStripingTest {
             Optional.of(
                 new ReplicaLocationList(1, List.of(new ReplicaLocation(STRIPING, List.of(SET))))),
             Optional.empty());
-    open =
-        new OpenInode(
-            new FileId(new VolumeId(new UUID(1, 1)), 9),
-            file,
-            new ClosedFileLossTracker(),
-            new FileFlusher.FileEnvironment(mrc, 9),
-            FlushSafetyRules.ALL);
+    return new OpenInode(
+        new FileId(new VolumeId(new UUID(1, 1)), 9),
+        file,
+        new ClosedFileLossTracker(),
+        new FileFlusher.FileEnvironment(mrc, 9),
+        FlushSafetyRules.ALL);
   }
 
   private void append(int writes, int bytes, int millisEach) {
@@ -188,5 +191,19 @@ final class EarlyStripingTest {
     append(1_000, 4096, 10);
 
     assertThat(requests).isEmpty();
+  }
+
+  @Test
+  void theNextFileExpectsAFullLinkForAWhile() {
+    append(8, MIB, 200);
+    open = newFile(growth.space().mrc());
+    append(8, MIB, 1);
+    assertThat(requests).hasSize(2);
+
+    await(timer.delayed(Duration.ofSeconds(10), Result.ok(0)));
+    open = newFile(growth.space().mrc());
+    append(8, MIB, 1);
+
+    assertThat(requests).hasSize(2);
   }
 }
