@@ -266,6 +266,7 @@ final class MetadataOperationMeter {
       case BufferedMetadataChange.Unlink _ -> FileSystemOperationKind.UNLINK;
       case BufferedMetadataChange.RemoveDirectory _ -> FileSystemOperationKind.RMDIR;
       case BufferedMetadataChange.Rename _ -> FileSystemOperationKind.RENAME;
+      case BufferedMetadataChange.AddXattr _ -> FileSystemOperationKind.SETXATTR;
       case BufferedMetadataChange.SetAttributes _ -> FileSystemOperationKind.SETATTR;
       case BufferedMetadataChange.ReportSize _ -> FileSystemOperationKind.UPDATE_SIZE;
     };

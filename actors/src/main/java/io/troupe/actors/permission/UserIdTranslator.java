@@ -126,6 +126,7 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
         d.newFileReplicas(),
         d.hasNoOtherOpener(),
         d.newFileCode(),
-        d.gaplessBytes());
+        d.gaplessBytes(),
+        d.hasNoSilentOpener());
   }
 }

@@ -541,6 +541,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         ReplicaCommand.GetFreeSpace.class,
         LayoutFence.class,
         ReplicaCommand.Fence.class,
-        PartSplit.class);
+        PartSplit.class,
+        BufferedMetadataChange.AddXattr.class);
   }
 }

@@ -19,6 +19,8 @@ import java.util.Optional;
  *     own component so that older clients do not read it as a number of copies
  * @param gaplessBytes every byte below this offset was written, so that data which an OSD lacks
  *     there is lost, and no hole. It grows with the file until the first gap
+ * @param hasNoSilentOpener whether {@code hasNoOtherOpener} also holds for sessions that have
+ *     stopped renewing their lease, and may still reach the OSDs
  */
 public record AttributesAndLayout(
     Attributes attributes,
@@ -27,7 +29,8 @@ public record AttributesAndLayout(
     @AddedInLaterRelease int newFileReplicas,
     @AddedInLaterRelease boolean hasNoOtherOpener,
     @AddedInLaterRelease int newFileCode,
-    @AddedInLaterRelease long gaplessBytes) {
+    @AddedInLaterRelease long gaplessBytes,
+    @AddedInLaterRelease boolean hasNoSilentOpener) {
   /**
    * Creates a description without information on opens.
    *
@@ -45,7 +48,8 @@ public record AttributesAndLayout(
         newFileRedundancy == 0 ? 0 : new Redundancy(newFileRedundancy).copies(),
         false,
         newFileRedundancy > Redundancy.MAX_COPIES ? newFileRedundancy : 0,
-        0);
+        0,
+        false);
   }
 
   /** Describes a non-directory, or a directory that uses the volume's replica count. */
@@ -57,13 +61,31 @@ public record AttributesAndLayout(
   }
 
   public AttributesAndLayout withNoOtherOpener(boolean hasNone) {
+    return withNoOtherOpener(hasNone, false);
+  }
+
+  public AttributesAndLayout withNoOtherOpener(boolean hasNone, boolean hasNoSilent) {
     return new AttributesAndLayout(
-        attributes, xlocs, pendingCut, newFileReplicas, hasNone, newFileCode, gaplessBytes);
+        attributes,
+        xlocs,
+        pendingCut,
+        newFileReplicas,
+        hasNone,
+        newFileCode,
+        gaplessBytes,
+        hasNoSilent);
   }
 
   public AttributesAndLayout withGaplessBytes(long bytes) {
     return new AttributesAndLayout(
-        attributes, xlocs, pendingCut, newFileReplicas, hasNoOtherOpener, newFileCode, bytes);
+        attributes,
+        xlocs,
+        pendingCut,
+        newFileReplicas,
+        hasNoOtherOpener,
+        newFileCode,
+        bytes,
+        hasNoSilentOpener);
   }
 
   /** Returns a directory's {@link Redundancy#number} for new files; 0 for the volume's default. */

@@ -46,6 +46,7 @@ public sealed interface BufferedMetadataChange {
         case RemoveDirectory c -> "the removal of " + c.name() + " in directory " + c.parent();
         case Rename c -> "the move of " + c.name() + " in directory " + c.parent();
         case SetAttributes c -> "a change of inode " + c.inode();
+        case AddXattr c -> "the attribute " + c.name() + " of inode " + c.inode();
         case ReportSize c -> "the size of inode " + c.inode();
       };
     }
@@ -193,6 +194,26 @@ public sealed interface BufferedMetadataChange {
     @Override
     public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
       return new VolumeCommand.SetAttributes(inode, change, unanswered.unsafeUpcast());
+    }
+  }
+
+  /**
+   * Sets an extended attribute or an access ACL that the inode did not have.
+   *
+   * @param replacedMode the mode that the mount saw, which an ACL changes
+   */
+  record AddXattr(
+      FileTime at, long inode, Name name, byte[] value, int replacedMode, OptionalInt uid)
+      implements Mutation {
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(inode);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new VolumeCommand.SetXattr(
+          inode, name, value, XattrMode.CREATE, unanswered.unsafeUpcast());
     }
   }
 

@@ -27,6 +27,10 @@ public final class BacklogFile {
   public static final int BYTES = 256 << 10;
 
   private static final long FORMAT = 1;
+
+  /** The same layout, but with extended attributes, which release 0.3 cannot decode. */
+  private static final long FORMAT_WITH_XATTRS = 2;
+
   private static final int BOOT = 8;
   private static final int HOLDER = 16;
   private static final int BEGIN = 24;
@@ -72,7 +76,7 @@ public final class BacklogFile {
   }
 
   boolean hasNewerFormat() {
-    return word(0) > FORMAT;
+    return word(0) > FORMAT_WITH_XATTRS;
   }
 
   /** Returns false after a reboot, when only parts of the file may have reached the disk. */
@@ -110,6 +114,9 @@ public final class BacklogFile {
       return Optional.empty();
     }
     before.run();
+    if (change instanceof BufferedMetadataChange.AddXattr) {
+      WORD.setRelease(memory, 0L, FORMAT_WITH_XATTRS);
+    }
     long at = word(END) % ring.byteSize();
     int first = (int) Math.min(bytes.length, ring.byteSize() - at);
     MemorySegment.copy(bytes, 0, ring, ValueLayout.JAVA_BYTE, at, first);

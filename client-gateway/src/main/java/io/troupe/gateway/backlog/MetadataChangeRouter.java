@@ -325,7 +325,7 @@ public record MetadataChangeRouter(
         r -> new VolumeCommand.SetAttributes(inode, change, r));
   }
 
-  /** Sets an extended attribute. Only an access ACL that equals a mode can be buffered. */
+  /** Sets an extended attribute. */
   public CompletionStage<Result<Done>> setXattr(
       long inode, Name name, byte[] value, XattrMode mode) {
     IdempotencyRecord idempotency = mrc.mailbox().memo();
@@ -335,14 +335,16 @@ public record MetadataChangeRouter(
                 partition(inode),
                 idempotency,
                 r -> new VolumeCommand.SetXattr(inode, name, value, mode, r));
-    if (!name.equals(Acl.ACCESS)) {
-      return atMrc.get();
-    }
+    boolean mayAdd =
+        mode != XattrMode.REPLACE && backlogs.filter(MetadataWriteBack::defersXattrs).isPresent();
+    Optional<Acl> acl = name.equals(Acl.ACCESS) ? Acl.decode(value) : Optional.empty();
     return change(
         inode,
         MetadataWriteBack.Kind.PLAIN,
         idempotency,
-        (f, places) -> Acl.decode(value).flatMap(acl -> f.setAccessAcl(inode, acl)),
+        (f, places) ->
+            acl.flatMap(a -> f.setAccessAcl(inode, a))
+                .or(() -> mayAdd ? f.addXattr(inode, name, value) : Optional.empty()),
         change -> Done.DONE,
         same -> done(),
         atMrc);

@@ -18,6 +18,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.delegation.DelegationClient;
@@ -42,6 +43,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -177,6 +179,14 @@ public final class MetadataWriteBack {
    */
   boolean defersRemoveDirectory() {
     return ClusterFeature.BATCHES.isEnabled(context.cluster().view());
+  }
+
+  /**
+   * MRCs before release 0.4 do not know {@link
+   * io.troupe.actors.volume.BufferedMetadataChange.AddXattr}.
+   */
+  boolean defersXattrs() {
+    return ClusterFeature.SAFE_WRITE_BACK.isEnabled(context.cluster().view());
   }
 
   /**
@@ -448,14 +458,18 @@ public final class MetadataWriteBack {
   /**
    * Counts a further open of a file whose create is unsent; empty if the caller must ask the MRC.
    */
-  public Optional<Attributes> reopenLocally(long inode) {
+  public Optional<AttributesAndLayout> reopenLocally(long inode, Predicate<Attributes> condition) {
     DelegationClient holder = context.holder();
     Optional<Attributes> file =
         holder.isDeferred(inode) && holder.isClaimed(inode)
             ? holder.attributes(inode).filter(a -> a.nlink() > 0)
             : Optional.empty();
-    return file.filter(
-        _ -> flusher(PartitionId.numberOf(inode)).filter(f -> f.reopenLocally(inode)).isPresent());
+    return file.filter(condition)
+        .flatMap(_ -> flusher(PartitionId.numberOf(inode)))
+        .flatMap(f -> f.reopenLocally(inode))
+        .map(
+            layout ->
+                new AttributesAndLayout(file.orElseThrow(), Optional.of(layout), Optional.empty()));
   }
 
   /**

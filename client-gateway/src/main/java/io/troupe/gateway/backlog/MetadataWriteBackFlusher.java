@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
@@ -166,8 +167,8 @@ final class MetadataWriteBackFlusher {
     return backlog.closeLocally(inode);
   }
 
-  boolean reopenLocally(long inode) {
-    return !isClosed && backlog.reopenLocally(inode);
+  Optional<ReplicaLocationList> reopenLocally(long inode) {
+    return isClosed ? Optional.empty() : backlog.reopenLocally(inode);
   }
 
   boolean isUnsent(long inode) {

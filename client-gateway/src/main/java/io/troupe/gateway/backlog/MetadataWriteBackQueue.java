@@ -1,6 +1,7 @@
 package io.troupe.gateway.backlog;
 
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
@@ -196,22 +197,23 @@ final class MetadataWriteBackQueue {
     return open.containsKey(inode) && !sent.contains(inode);
   }
 
-  /** Opens a file again, unless its create has been part of a batch. */
-  boolean reopenLocally(long inode) {
+  /** Opens a regular file and returns its layout, unless its create has been part of a batch. */
+  Optional<ReplicaLocationList> reopenLocally(long inode) {
     for (QueuedChange queued : waiting.reversed()) {
       long number = queued.logged().number();
       if (number <= lastBatched) {
         break;
       }
       if (queued.logged().change() instanceof BufferedMetadataChange.Make made
-          && made.inode() == inode) {
+          && made.inode() == inode
+          && made.xlocs().isPresent()) {
         if (open.putIfAbsent(inode, number) != null) {
           sharedOpens.merge(inode, 1, Integer::sum);
         }
-        return true;
+        return made.xlocs();
       }
     }
-    return false;
+    return Optional.empty();
   }
 
   /**

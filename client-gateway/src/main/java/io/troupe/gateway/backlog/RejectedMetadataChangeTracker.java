@@ -87,7 +87,9 @@ public final class RejectedMetadataChangeTracker {
       case BufferedMetadataChange.Unlink c -> names.remove(new EntryName(c.parent(), c.name()));
       case BufferedMetadataChange.RemoveDirectory c ->
           names.remove(new EntryName(c.parent(), c.name()));
-      case BufferedMetadataChange.SetAttributes _, BufferedMetadataChange.ReportSize _ -> {}
+      case BufferedMetadataChange.SetAttributes _,
+          BufferedMetadataChange.AddXattr _,
+          BufferedMetadataChange.ReportSize _ -> {}
     }
   }
 

@@ -219,6 +219,14 @@ final class BufferedWriteSender {
     return buffer.oldest().filter(e -> e.isUnpublished).isPresent();
   }
 
+  /**
+   * Until the buffer is empty, sends no write before the previous one is stored. The next append
+   * goes behind all stored data, so a failed write would otherwise leave a hole.
+   */
+  void sendOneByOne() {
+    buffer.setOneByOne(true);
+  }
+
   /** Sends the newest extent without waiting for a write that would join it. */
   void sendTail() {
     buffer.sealTail();
@@ -350,6 +358,7 @@ final class BufferedWriteSender {
       writeBack.rolledBack(open);
       buffer.markLost();
     }
+    open.appender().setEndKnown(0);
     List<Extent> discarded = buffer.discard();
     cause.ifPresent(_ -> writeBack.content().mrc().invalidateOuterCache(inode));
     for (Extent extent : discarded) {
@@ -369,6 +378,7 @@ final class BufferedWriteSender {
     if (oldest.isPresent()) {
       content.bufferedFrom(Math.max(earlySizeBytes, oldest.get().sizeBeforeBytes));
     } else {
+      buffer.setOneByOne(false);
       earlySizeBytes = 0;
       isSuspended = false;
       content.bufferDrained();

@@ -1,8 +1,10 @@
 package io.troupe.gateway.data;
 
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -28,8 +30,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Write-back for the files of one volume. A write to a file that this mount holds exclusively
@@ -138,45 +142,50 @@ public final class DataWriteBack {
 
   /** Writes the whole segment, or fails with its own error or that of an earlier buffered write. */
   public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
+    return then(
+        tryBuffer(open, offset, source, () -> true),
+        isBuffered ->
+            isBuffered ? ok((int) source.byteSize()) : writeThrough(open, offset, source));
+  }
+
+  /**
+   * Completes with false if the write has to be synchronous.
+   *
+   * @param confirm runs just before the data enters the journal, and may prevent that
+   */
+  CompletionStage<Result<Boolean>> tryBuffer(
+      OpenInode open, long offset, MemorySegment source, BooleanSupplier confirm) {
     if (!isEnabled || offset > Attributes.MAX_SIZE_BYTES - source.byteSize()) {
-      return writeThrough(open, offset, source);
+      return ok(false);
     }
     long inode = open.file().inode();
     if (!mayBuffer(inode)) {
       if (leases.soleWriterSince(inode) != 0) {
         content.refreshInBackground(open);
       }
-      return writeThrough(open, offset, source);
+      return ok(false);
     }
-    Write write = new Write(open, offset, new WritePayload(source), new CompletableFuture<>());
+    Write write =
+        new Write(open, offset, new WritePayload(source), confirm, new CompletableFuture<>());
     content.writeReplayer().admitWrite(open, (int) source.byteSize(), () -> attempt(write, true));
     return write.done().whenComplete((result, failure) -> write.source().release());
   }
 
   private record Write(
-      OpenInode open, long offset, WritePayload source, CompletableFuture<Result<Integer>> done) {
+      OpenInode open,
+      long offset,
+      WritePayload source,
+      BooleanSupplier confirm,
+      CompletableFuture<Result<Boolean>> done) {
     int length() {
       return (int) source.data().byteSize();
-    }
-
-    void completeWith(CompletionStage<Result<Integer>> outcome) {
-      var unused =
-          outcome.whenComplete(
-              (result, failure) -> {
-                if (failure == null) {
-                  done.complete(result);
-                } else {
-                  done.completeExceptionally(failure);
-                }
-              });
     }
   }
 
   private void attempt(Write write, boolean mayAskForVoucher) {
     try {
       if (!bufferOrWait(write, mayAskForVoucher)) {
-        write.source().release();
-        write.completeWith(writeThrough(write.open(), write.offset(), write.source().data()));
+        write.done().complete(Result.ok(false));
       }
     } catch (RuntimeException e) { // on a reply's thread, the exception would not reach the caller
       write.done().completeExceptionally(e);
@@ -205,6 +214,11 @@ public final class DataWriteBack {
     for (Map.Entry<OsdId, Long> share : bytesByOsd(layout, ranges).entrySet()) {
       if (!windows.containsKey(share.getKey())) {
         connectAhead(layout, ranges.getFirst().object());
+        Optional.ofNullable(windows.get(layout.osdOf(0).store()))
+
+            // A link to another site may be far slower.
+            .filter(_ -> content.mrc().longestDistance().equals(NetworkDistance.LOCAL))
+            .ifPresent(window(share.getKey())::startLike);
       }
       OsdDirtyDataLimit window = window(share.getKey());
       if (!window.admits(share.getValue()) || !hasAmpleSpace.test(share.getKey())) {
@@ -229,11 +243,12 @@ public final class DataWriteBack {
       return true;
     }
     BufferedWriteSender sender = open.sender(this);
-    if (!sender.add(journal.orElseThrow(), target, write.offset(), ranges, write.source())) {
+    if (!write.confirm().getAsBoolean()
+        || !sender.add(journal.orElseThrow(), target, write.offset(), ranges, write.source())) {
       return false;
     }
     readCache.written(open, write.offset(), write.source().data());
-    write.done().complete(Result.ok(write.length()));
+    write.done().complete(Result.ok(true));
     sender.pump();
     if (sender.hasTail()) {
       linger(sender);
@@ -241,7 +256,9 @@ public final class DataWriteBack {
     return true;
   }
 
-  /** The first large write to each OSD is synchronous, so their handshakes would run one by one. */
+  /**
+   * The first large write to each OSD may be synchronous, so their handshakes would run one by one.
+   */
   private void connectAhead(ReplicaLocationList layout, long object) {
     if (object > 0) {
       layout.osdsFrom(object).stream()
@@ -275,46 +292,53 @@ public final class DataWriteBack {
   public CompletionStage<Result<Integer>> writeThrough(
       OpenInode open, long offset, MemorySegment source) {
     return open.beforeChange(
-        () ->
-            isEnabled
-                ? writeAndMeasure(open, offset, source)
-                : content.write(open, offset, source));
+        () -> measured(open, source, () -> content.write(open, offset, source), _ -> offset));
   }
 
   /**
-   * Like {@link #write}, but waits for the OSDs, and lets the write carry a sync. It fails if
-   * writes are lost meanwhile, even if another call consumes their error.
+   * Runs a write that may be buffered, waits for the OSDs, and lets the write carry a sync. It
+   * fails if writes are lost meanwhile, even if another call consumes their error.
    */
-  public CompletionStage<Result<Integer>> writeBeforeSync(
-      OpenInode open, long offset, MemorySegment source) {
+  public <T> CompletionStage<Result<T>> beforeSync(
+      OpenInode open, Supplier<CompletionStage<Result<T>>> write) {
     int losses = open.losses();
     return then(
-        write(open, offset, source),
-        length ->
+        write.get(),
+        written ->
             open.drainBeforeSync()
                 .thenApply(
                     r ->
                         open.losses() == losses
                             ? r
                             : open.withWriteError(OpenInode.lostWrites("file " + open.file())))
-                .thenApply(r -> r.map(_ -> length)));
+                .thenApply(r -> r.map(_ -> written)));
   }
 
-  /** Synchronous writes open the window of an OSD that is new, or has been slow. */
-  private CompletionStage<Result<Integer>> writeAndMeasure(
-      OpenInode open, long offset, MemorySegment source) {
+  /**
+   * Runs a synchronous write, which opens the window of an OSD that is new, or has been slow.
+   *
+   * @param offset returns the offset of the written data
+   */
+  <T> CompletionStage<Result<T>> measured(
+      OpenInode open,
+      MemorySegment source,
+      Supplier<CompletionStage<Result<T>>> write,
+      ToLongFunction<T> offset) {
+    if (!isEnabled) {
+      return write.get();
+    }
     long startNanos = nanos();
-    return content
-        .write(open, offset, source)
-        .thenApply(
-            result -> {
-              if (result instanceof Result.Ok<Integer>(Integer length)) {
-                ReplicaLocationList layout = open.content().target().xlocs();
-                bytesByOsd(layout, ObjectRange.of(layout.striping(), offset, length))
-                    .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - startNanos));
-              }
-              return result;
-            });
+    return map(
+        write.get(),
+        written -> {
+          ReplicaLocationList layout = open.content().target().xlocs();
+          bytesByOsd(
+                  layout,
+                  ObjectRange.of(
+                      layout.striping(), offset.applyAsLong(written), (int) source.byteSize()))
+              .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - startNanos));
+          return written;
+        });
   }
 
   /** One timer serves all files, so that small ones reach their OSD together. */

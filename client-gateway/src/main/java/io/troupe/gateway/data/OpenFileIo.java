@@ -261,7 +261,18 @@ public record OpenFileIo(
    * parts that reached an OSD. Waits and retries while the file is being truncated.
    */
   public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
-    Write write = new Write(open, new FixedPosition(offset), source, retry.begin());
+    return write(open, new FixedPosition(offset), source);
+  }
+
+  /** Succeeds without writing if a truncate has ended the epoch. */
+  CompletionStage<Result<Integer>> writeUnlessTruncated(
+      OpenInode open, long offset, int truncateEpoch, MemorySegment source) {
+    return write(open, new PositionInEpoch(offset, truncateEpoch), source);
+  }
+
+  private CompletionStage<Result<Integer>> write(
+      OpenInode open, WritePosition position, MemorySegment source) {
+    Write write = new Write(open, position, source, retry.begin());
     writeReplayer.admitWrite(open, write.length(), () -> begin(write));
     return write.done();
   }
@@ -338,26 +349,23 @@ public record OpenFileIo(
   }
 
   /**
-   * Appends to the file. This client's appends run one at a time.
+   * Appends at the offset that an OSD chooses; see {@link FileAppender}.
    *
    * @return the offset of the written data; a resent request gets its original offset
    */
-  public CompletionStage<Result<Long>> append(
-      OpenInode open, MemorySegment source, IdempotencyRecord memo) {
-    return open.appender().enqueue(() -> appendNow(open, source, memo));
-  }
-
-  private CompletionStage<Result<Long>> appendNow(
-      OpenInode open, MemorySegment source, IdempotencyRecord memo) {
+  CompletionStage<Result<Long>> append(
+      OpenInode open,
+      MemorySegment source,
+      IdempotencyRecord memo,
+      Optional<IdempotencyRecord.Note> earlierAttempt) {
     AppendPosition end = new AppendPosition(open.content(), memo);
-    memo.before()
-        .ifPresent(
-            note -> {
-              open.appender().resumeAs(note.a(), (int) note.b());
-              end.end = note.c();
-              end.epoch = (int) note.d();
-              end.isReserved = true;
-            });
+    earlierAttempt.ifPresent(
+        note -> {
+          open.appender().resumeAs(note.a(), (int) note.b());
+          end.end = note.c();
+          end.epoch = (int) note.d();
+          end.isReserved = true;
+        });
     Write write = new Write(open, end, source, retry.begin());
     Runnable begin = () -> writeReplayer.admitWrite(open, write.length(), () -> begin(write));
     if (open.sizeRefresh()
@@ -411,6 +419,14 @@ public record OpenFileIo(
 
   /** An offset that the caller chose. */
   private record FixedPosition(long offset) implements WritePosition {
+    @Override
+    public long offset(FileWriteState.Target t) {
+      return offset;
+    }
+  }
+
+  /** An offset that a truncate makes obsolete. */
+  private record PositionInEpoch(long offset, int epoch) implements WritePosition {
     @Override
     public long offset(FileWriteState.Target t) {
       return offset;
@@ -484,6 +500,10 @@ public record OpenFileIo(
     FileWriteState.Target t = open.content().target();
     if (!t.ready()) {
       refreshAndRetry(w);
+      return;
+    }
+    if (w.position() instanceof PositionInEpoch p && p.epoch() != t.epoch()) {
+      w.done().complete(Result.ok(w.length()));
       return;
     }
     long offset = w.position().offset(t);

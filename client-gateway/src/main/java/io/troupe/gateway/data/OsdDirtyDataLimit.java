@@ -20,6 +20,9 @@ final class OsdDirtyDataLimit {
   /** Safe on a link of a few Mbit/s, before any rate is known. */
   private static final long INITIAL_BYTES = 256 << 10;
 
+  /** One object of the default size. */
+  private static final long MAX_INHERITED_BYTES = 1 << 20;
+
   /** A little more than the largest window of an object stream. */
   private static final long MAX_BYTES = 8 << 20;
 
@@ -44,6 +47,14 @@ final class OsdDirtyDataLimit {
    */
   OsdDirtyDataLimit(boolean isReplicaSet) {
     margin = isReplicaSet ? 2 : 1;
+  }
+
+  /**
+   * Lets a new OSD of a file begin with room for one object, if another OSD of that file has earned
+   * as much. Otherwise a striped writer would wait for its first write to each OSD in turn.
+   */
+  void startLike(OsdDirtyDataLimit other) {
+    limitBytes = Math.clamp(other.limitBytes, INITIAL_BYTES, MAX_INHERITED_BYTES / margin);
   }
 
   private boolean isAtLimit() {

@@ -12,9 +12,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
 /**
- * Serializes one client's appends to one file. Each append carries a writer id and a sequence
- * number, so that the OSD recognizes a retry after a lost reply, and the next append overwrites a
- * failed one. Confined to the gateway actor.
+ * Serializes one client's appends to one file. Each unbuffered append carries a writer id and a
+ * sequence number, so that the OSD recognizes a retry after a lost reply, and the next append
+ * overwrites a failed one. Confined to the gateway actor.
  */
 final class PerFileAppendQueue {
   /** Further appends are refused. The callers own the buffers of queued appends. */
@@ -28,6 +28,19 @@ final class PerFileAppendQueue {
   private int number;
   private boolean inFlight;
   private boolean looping;
+  private long endKnownSince;
+
+  /**
+   * Records the {@linkplain DataWriteBack#exclusiveSince period of exclusive access} in which an
+   * OSD has confirmed the end of the file, or 0.
+   */
+  void setEndKnown(long exclusiveSince) {
+    endKnownSince = exclusiveSince;
+  }
+
+  boolean knowsEnd(long exclusiveSince) {
+    return exclusiveSince != 0 && exclusiveSince == endKnownSince;
+  }
 
   /** Adopts the writer id and number under which a previous process began the current append. */
   void resumeAs(long previousWriter, int appendNumber) {

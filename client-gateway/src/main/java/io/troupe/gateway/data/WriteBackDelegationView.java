@@ -27,6 +27,9 @@ public interface WriteBackDelegationView {
   /** Whether this client is the sole writer and no other client has the file open. */
   boolean isExclusive(long inode);
 
+  /** See {@link io.troupe.gateway.delegation.DelegationClient#mayHaveSilentOpener}. */
+  boolean mayHaveSilentOpener(long inode);
+
   /**
    * Whether this client has an exclusive delegation, which lets it buffer changes of the file's
    * metadata.

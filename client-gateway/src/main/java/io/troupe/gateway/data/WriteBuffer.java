@@ -86,9 +86,15 @@ final class WriteBuffer {
   private @Nullable Extent tail;
 
   private long lastSequence;
+  private boolean isOneByOne;
 
   WriteBuffer(boolean ordersOverlaps) {
     this.ordersOverlaps = ordersOverlaps;
+  }
+
+  /** Limits the extents in flight to one. */
+  void setOneByOne(boolean isOn) {
+    isOneByOne = isOn;
   }
 
   boolean isEmpty() {
@@ -182,7 +188,7 @@ final class WriteBuffer {
 
   /** The oldest queued extent, if it may be sent now; {@link #sending} follows if it is. */
   Optional<Extent> next() {
-    if (queued.isEmpty() || inFlight.size() >= MAX_IN_FLIGHT) {
+    if (queued.isEmpty() || inFlight.size() >= (isOneByOne ? 1 : MAX_IN_FLIGHT)) {
       return Optional.empty();
     }
     Extent first = queued.first();

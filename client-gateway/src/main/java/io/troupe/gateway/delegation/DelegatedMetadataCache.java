@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The metadata that a client caches under its delegations. It caches what the client reads or
@@ -264,20 +265,22 @@ final class DelegatedMetadataCache {
     return !stamps.isChanging(inode)
         && table
             .inode(inode)
+            .filter(i -> !i.addedXattrs.contains(xattr))
             .filter(
                 i -> (i.hasOnlyInheritedXattrs && !isInherited) || i.missingXattrs.contains(xattr))
             .isPresent();
   }
 
-  boolean hasNoXattrs(long inode) {
-    return !stamps.isChanging(inode)
-        && table
-            .inode(inode)
-            .filter(
-                i ->
-                    i.hasOnlyInheritedXattrs
-                        && i.missingXattrs.containsAll(DelegatedMetadataTable.ACLS))
-            .isPresent();
+  /** Returns the names of all extended attributes of an inode, if they are known. */
+  Optional<List<Name>> xattrNames(long inode) {
+    return table
+        .inode(inode)
+        .filter(_ -> !stamps.isChanging(inode))
+        .filter(
+            i ->
+                i.hasOnlyInheritedXattrs
+                    && i.missingXattrs.containsAll(DelegatedMetadataTable.ACLS))
+        .map(i -> i.addedXattrs);
   }
 
   long soleWriterSince(long inode) {
@@ -353,6 +356,11 @@ final class DelegatedMetadataCache {
       if (a.nlink() == 0) {
         table.insert(a.inode()).attributes = null; // only the MRC knows whether it still exists
       }
+    }
+    if (change.change() instanceof BufferedMetadataChange.AddXattr added) {
+      DelegatedMetadataTable.Inode inode = table.insert(added.inode());
+      inode.addedXattrs =
+          Stream.concat(inode.addedXattrs.stream(), Stream.of(added.name())).toList();
     }
     if (change.change() instanceof BufferedMetadataChange.Make creation) {
       DelegatedMetadataTable.Inode inode =
@@ -443,7 +451,11 @@ final class DelegatedMetadataCache {
                     d.hasNoOtherOpener()
                         && file.soleWriterSince != 0
                         && file.soleWriterSince < stamp)
-            .ifPresent(file -> file.isExclusive = true);
+            .ifPresent(
+                file -> {
+                  file.isExclusive = true;
+                  file.mayHaveSilentOpener = !d.hasNoSilentOpener();
+                });
       }
       case DirectoryPage page when command instanceof VolumeCommand.ReadDirectory c -> {
         for (DirectoryEntry e : page.entries()) {
@@ -496,7 +508,7 @@ final class DelegatedMetadataCache {
     } else if (command instanceof VolumeCommand.GetXattr c
         && errno == Errno.ENODATA
         && isDelegated(partition, c.inode(), stamp)
-        && stamps.isUnchangedSince(c.inode(), stamp)) {
+        && isCurrent(c.inode(), stamp)) {
       table.insert(c.inode()).addMissingXattr(c.name());
     }
   }
@@ -638,7 +650,11 @@ final class DelegatedMetadataCache {
   private static void invalidateChanged(
       DelegatedMetadataTable.Inode inode, InFlightMetadataChange change) {
     inode.attributes = null;
-    if (change.command.orElse(null) instanceof VolumeCommand.SetXattr) {
+    VolumeCommand.Change command = change.command.orElse(null);
+    if (command instanceof VolumeCommand.SetXattr
+        || (command instanceof VolumeCommand.RemoveXattr c
+            && inode.addedXattrs.contains(c.name()))) {
+      inode.addedXattrs = List.of();
       inode.hasOnlyInheritedXattrs = false;
       inode.missingXattrs = List.of();
     }

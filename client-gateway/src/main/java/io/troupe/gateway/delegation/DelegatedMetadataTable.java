@@ -41,6 +41,9 @@ final class DelegatedMetadataTable {
     /** No other client had the file open at some time since then, and so none has now. */
     boolean isExclusive;
 
+    /** The MRC has ignored a silent session when it confirmed {@link #isExclusive}. */
+    boolean mayHaveSilentOpener;
+
     /** This client has an exclusive delegation, and may buffer changes of the inode. */
     boolean isClaimed;
 
@@ -58,7 +61,11 @@ final class DelegatedMetadataTable {
 
     long cookie;
 
+    /** The inode has no attributes but those from its directory, and {@link #addedXattrs}. */
     boolean hasOnlyInheritedXattrs;
+
+    /** The attributes that buffered changes have set. They override {@link #missingXattrs}. */
+    List<Name> addedXattrs = List.of();
 
     /** The inode's owner in the cluster's numbering, if a buffered change created it. */
     Optional<Caller> creator = Optional.empty();

@@ -184,9 +184,9 @@ public final class DelegationClient implements Delegations {
     return cache.lacksXattr(inode, xattr, isInherited) && remainingNanos(inode) > 0;
   }
 
-  /** Whether an inode is known to have no extended attribute at all. */
-  public boolean hasNoXattrs(long inode) {
-    return cache.hasNoXattrs(inode) && remainingNanos(inode) > 0;
+  /** Returns the names of all extended attributes of an inode, if they are known. */
+  public Optional<List<Name>> xattrNames(long inode) {
+    return cache.xattrNames(inode).filter(_ -> remainingNanos(inode) > 0);
   }
 
   /**
@@ -211,6 +211,11 @@ public final class DelegationClient implements Delegations {
   /** Whether this client is the sole writer of a file that no other client has open. */
   public boolean isExclusive(long inode) {
     return cache.isExclusive(inode) && remainingNanos(inode) > 0;
+  }
+
+  /** Whether a client that has lost the MRC may still use a file that {@link #isExclusive}. */
+  public boolean mayHaveSilentOpener(long inode) {
+    return cache.cachedInode(inode).map(i -> i.mayHaveSilentOpener).orElse(true);
   }
 
   /** Whether this client has an exclusive delegation on the inode, and may buffer its changes. */

@@ -33,6 +33,11 @@ public final class MetadataChangePredictor {
   /** The number and data placement for a new inode. */
   public record Place(long inode, ReplicaLocationList xlocs) {}
 
+  // Far below the MRC's limits for an inode, and small enough for a batch.
+  private static final int MAX_ADDED_XATTRS = 16;
+  private static final int MAX_XATTR_BYTES = 1024;
+  private static final int MAX_XATTR_NAME_BYTES = 255;
+
   private final DelegatedMetadataCache cache;
   private final int partition;
   private final FileTime now;
@@ -281,6 +286,45 @@ public final class MetadataChangePredictor {
         .map(a -> acl.deriveMode(a.mode() & FileType.PERMISSION_MASK))
         .filter(derived -> derived.acl().isEmpty())
         .flatMap(derived -> setAttributes(inode, AttributeChange.NONE.withMode(derived.mode())));
+  }
+
+  /**
+   * Plans to give an inode that this mount has created a further user attribute, or an access ACL.
+   */
+  public Optional<PredictedMetadataChange> addXattr(long inode, Name name, byte[] value) {
+    return ifClaimed(inode)
+        .filter(a -> a.isRegular() || a.isDirectory())
+        .filter(_ -> name.length() <= MAX_XATTR_NAME_BYTES && value.length <= MAX_XATTR_BYTES)
+        .filter(
+            _ ->
+                cache
+                    .xattrNames(inode)
+                    .filter(names -> names.size() < MAX_ADDED_XATTRS && !names.contains(name))
+                    .isPresent())
+        .flatMap(a -> withXattr(a, name, value))
+        .map(
+            a ->
+                new PredictedMetadataChange(
+                    new BufferedMetadataChange.AddXattr(
+                        now,
+                        inode,
+                        name,
+                        value.clone(),
+                        ifClaimed(inode).orElseThrow().mode(),
+                        uid),
+                    List.of(AttributeUpdateRules.afterLinkChange(a, 0, now)),
+                    List.of(),
+                    Optional.empty()));
+  }
+
+  private static Optional<Attributes> withXattr(Attributes a, Name name, byte[] value) {
+    if (!name.equals(Acl.ACCESS)) {
+      return Optional.of(a).filter(_ -> name.toString().startsWith("user."));
+    }
+    return Acl.decode(value)
+        .map(acl -> acl.deriveMode(a.mode()))
+        .filter(derived -> derived.acl().isPresent())
+        .map(derived -> a.withMode(derived.mode()));
   }
 
   /**

@@ -14,6 +14,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.data.DataWriteBack;
 import io.troupe.gateway.data.FileAllocationQueries;
+import io.troupe.gateway.data.FileAppender;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.HolePuncher;
@@ -107,17 +108,24 @@ record FileHandleOperations(
 
   private CompletionStage<Result<Integer>> store(
       OpenInode open, long offset, MemorySegment source, WriteMode mode) {
-    return switch (mode) {
-      case BACK ->
-          content
-              .growth()
-              .timed(open, source.byteSize(), () -> writeBack.write(open, offset, source));
-      case THROUGH ->
-          content
-              .growth()
-              .timed(open, source.byteSize(), () -> writeBack.writeThrough(open, offset, source));
-      case BEFORE_SYNC -> writeBack.writeBeforeSync(open, offset, source);
-    };
+    return inMode(
+        open,
+        source,
+        mode,
+        () ->
+            mode == WriteMode.THROUGH
+                ? writeBack.writeThrough(open, offset, source)
+                : writeBack.write(open, offset, source));
+  }
+
+  private <T> CompletionStage<Result<T>> inMode(
+      OpenInode open,
+      MemorySegment source,
+      WriteMode mode,
+      Supplier<CompletionStage<Result<T>>> write) {
+    return mode == WriteMode.BEFORE_SYNC
+        ? writeBack.beforeSync(open, write)
+        : content.growth().timed(open, source.byteSize(), write);
   }
 
   /**
@@ -138,7 +146,11 @@ record FileHandleOperations(
   }
 
   CompletionStage<Result<Long>> append(
-      long handle, MemorySegment source, boolean clearsPrivileges, IdempotencyRecord idempotency) {
+      long handle,
+      MemorySegment source,
+      boolean clearsPrivileges,
+      WriteMode mode,
+      IdempotencyRecord idempotency) {
     OpenInode open = files.ofHandle(handle);
     if (open == null) {
       return badHandle(handle);
@@ -151,9 +163,8 @@ record FileHandleOperations(
     }
     syncIfMemoryLow(open);
     Supplier<CompletionStage<Result<Long>>> append =
-        () -> open.beforeChange(() -> content.append(open, source, idempotency));
-    return withoutPrivileges(
-        open, clearsPrivileges, () -> content.growth().timed(open, source.byteSize(), append));
+        () -> new FileAppender(writeBack, open, source, idempotency).run(mode != WriteMode.THROUGH);
+    return withoutPrivileges(open, clearsPrivileges, () -> inMode(open, source, mode, append));
   }
 
   /**

@@ -104,7 +104,7 @@ sealed interface GatewayRequest<T> {
       long handle, long offset, MemorySegment source, boolean clearPrivileges, WriteMode mode)
       implements DataChange<Integer> {}
 
-  record Append(long handle, MemorySegment source, boolean clearPrivileges)
+  record Append(long handle, MemorySegment source, boolean clearPrivileges, WriteMode mode)
       implements DataChange<Long> {}
 
   record Allocate(long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges)

@@ -174,7 +174,8 @@ record GatewayRequestHandler(
       case GatewayRequest.Append c ->
           onExtend(
               c.handle(),
-              () -> parts.calls.append(c.handle(), c.source(), c.clearPrivileges(), memo));
+              () ->
+                  parts.calls.append(c.handle(), c.source(), c.clearPrivileges(), c.mode(), memo));
       case GatewayRequest.Allocate c ->
           onExtend(
               c.handle(),

@@ -220,6 +220,15 @@ public interface InodeFileSystem {
   CompletionStage<Result<Long>> append(long handle, MemorySegment source, boolean clearPrivileges);
 
   /**
+   * Like {@link #append(long, MemorySegment, boolean)}, but the mode may allow the data to be
+   * buffered.
+   */
+  default CompletionStage<Result<Long>> append(
+      long handle, MemorySegment source, boolean clearPrivileges, WriteMode mode) {
+    return append(handle, source, clearPrivileges);
+  }
+
+  /**
    * Flushes for a close: makes this client's writes to the file, and its size, as durable as an
    * acknowledged metadata change.
    */

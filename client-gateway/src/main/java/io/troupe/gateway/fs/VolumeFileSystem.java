@@ -559,7 +559,13 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
-    return change(new GatewayRequest.Append(handle, source, clearPrivileges));
+    return append(handle, source, clearPrivileges, WriteMode.THROUGH);
+  }
+
+  @Override
+  public CompletionStage<Result<Long>> append(
+      long handle, MemorySegment source, boolean clearPrivileges, WriteMode mode) {
+    return change(new GatewayRequest.Append(handle, source, clearPrivileges, mode));
   }
 
   @Override

@@ -35,6 +35,11 @@ record WriteBackDelegationAdapter(
   }
 
   @Override
+  public boolean mayHaveSilentOpener(long inode) {
+    return holder.mayHaveSilentOpener(inode);
+  }
+
+  @Override
   public boolean isExclusive(long inode) {
     return holder.isExclusive(inode);
   }

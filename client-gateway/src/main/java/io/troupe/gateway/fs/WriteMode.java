@@ -1,7 +1,7 @@
 package io.troupe.gateway.fs;
 
 /** What a write waits for. */
-enum WriteMode {
+public enum WriteMode {
   /** See {@link InodeFileSystem#write}. */
   BACK,
 

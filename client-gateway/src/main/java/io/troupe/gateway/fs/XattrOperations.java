@@ -15,6 +15,7 @@ import io.troupe.gateway.backlog.CachingMetadataReader;
 import io.troupe.gateway.delegation.DelegationClient;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** Reads and removes extended attributes. */
@@ -28,8 +29,9 @@ record XattrOperations(
   }
 
   CompletionStage<Result<List<Name>>> list(long inode) {
-    return holder.hasNoXattrs(inode)
-        ? ok(List.of())
+    Optional<List<Name>> known = holder.xattrNames(inode);
+    return known.isPresent()
+        ? ok(known.get())
         : reads.readInode(inode, r -> new VolumeCommand.ListXattrs(inode, r));
   }
 

@@ -49,8 +49,8 @@ public final class FileCloseBatcher {
 
   /** Sends the partition's queued closes now, ahead of a request that depends on them. */
   public void send(PartitionId partition) {
-    List<Long> inodes = waiting.remove(partition);
-    if (inodes != null) {
+    List<Long> inodes = take(partition);
+    if (!inodes.isEmpty()) {
       sender.send(partition, inodes);
     }
   }

@@ -7,7 +7,6 @@ import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.recover;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
-import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.NetworkDistance;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -307,20 +306,32 @@ public final class FileOpener implements WriteBackOpenCounts {
   }
 
   private CompletionStage<Result<Opened>> openWithoutTruncate(long inode, long since) {
-    return reopenLocally(inode)
-        .map(AsyncResultCombinators::ok)
+    return reopenLocally(inode, since)
         .orElseGet(() -> then(openAtMrc(inode), d -> toHandle(d, since)));
   }
 
-  /** Opens a new file whose create is still buffered, as rsync does to set its attributes. */
-  private Optional<Opened> reopenLocally(long inode) {
+  /**
+   * Opens a new file whose create is still buffered, as rsync does to set its attributes, and tar
+   * after a mknod.
+   */
+  private Optional<CompletionStage<Result<Opened>>> reopenLocally(long inode, long since) {
     OpenInode open = openFileTable.ofInode(inode);
-    return open == null || closed || !open.content().target().ready()
-        ? Optional.empty()
-        : changes
-            .backlogs()
-            .flatMap(b -> b.reopenLocally(inode))
-            .map(a -> new Opened(openFileTable.addHandle(open), openFileTable.overlay(a)));
+    return changes
+        .backlogs()
+        .filter(_ -> !closed)
+        .flatMap(
+            b ->
+                b.reopenLocally(
+                    inode,
+                    a -> open == null ? a.sizeBytes() == 0 : open.content().target().ready()))
+        .map(
+            file ->
+                open == null
+                    ? toHandle(file, since)
+                    : ok(
+                        new Opened(
+                            openFileTable.addHandle(open),
+                            openFileTable.overlay(file.attributes()))));
   }
 
   /** Sends the open and the truncate in parallel, since they are independent. */

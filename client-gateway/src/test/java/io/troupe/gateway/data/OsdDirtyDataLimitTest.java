@@ -70,4 +70,17 @@ class OsdDirtyDataLimitTest {
     set.add(1);
     assertThat(set.waitIfFull(() -> {})).isTrue();
   }
+
+  @Test
+  void aNewOsdInheritsAtMostOneObjectAndNothingFromASlowOne() {
+    OsdDirtyDataLimit next = new OsdDirtyDataLimit(true);
+    next.startLike(limit);
+    assertThat(next.admits(1 << 20)).isFalse();
+
+    limit.measured(BACKLOG, 1_000_000);
+    next.startLike(limit);
+
+    assertThat(next.admits(1 << 20)).isTrue();
+    assertThat(next.admits(2 << 20)).isFalse();
+  }
 }

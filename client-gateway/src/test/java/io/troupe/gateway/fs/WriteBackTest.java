@@ -21,6 +21,7 @@ import io.troupe.gateway.actor.GatewayMailbox;
 import io.troupe.gateway.data.DataWriteBack;
 import io.troupe.gateway.data.DataWriteBackSafetyRule;
 import io.troupe.gateway.data.FileAllocationQueries;
+import io.troupe.gateway.data.FileAppender;
 import io.troupe.gateway.data.FileFlusher;
 import io.troupe.gateway.data.FlushDurabilityLevel;
 import io.troupe.gateway.data.FlushSafetyRules;
@@ -43,6 +44,7 @@ import io.troupe.gateway.journal.VolatileJournalFile;
 import io.troupe.gateway.journal.WriteJournal;
 import io.troupe.gateway.journal.WriteJournalEntry;
 import io.troupe.gateway.metadata.MetadataRpcClient;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -174,6 +176,11 @@ final class WriteBackTest {
     }
 
     @Override
+    public boolean mayHaveSilentOpener(long inode) {
+      return false;
+    }
+
+    @Override
     public boolean isExclusive(long inode) {
       return isExclusive;
     }
@@ -263,6 +270,22 @@ final class WriteBackTest {
     var unused = recovery.sendProtected(FILE.inode(), Optional.empty());
 
     assertThat(sent).extracting(Sent::timeout).containsExactly(Duration.ofMillis(3_400));
+  }
+
+  @Test
+  void aBufferedAppendIsSentOnlyWhenTheEarlierOneIsStored() {
+    var first = new FileAppender(writeBack, open, bytes(OBJECT, 1), IdempotencyRecord.NONE);
+    var later = new FileAppender(writeBack, open, bytes(OBJECT, 2), IdempotencyRecord.NONE);
+    await(first.run(true)).orThrow();
+    sent.clear();
+
+    for (long object = 1; object <= 3; object++) {
+      assertThat(later.run(true)).isCompletedWithValue(Result.ok(object * OBJECT));
+    }
+
+    assertThat(sent).hasSize(1);
+    sim.run();
+    assertThat(cluster.byteAt(3L * OBJECT)).isEqualTo((byte) 2);
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.protocol.FuseWriteRequest;
 import io.troupe.fuse.transport.FuseRequest;
+import io.troupe.gateway.fs.WriteMode;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import java.lang.foreign.MemorySegment;
 import java.util.concurrent.CompletionStage;
@@ -61,7 +62,9 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
                   result instanceof Result.Failed<Integer> f ? f.<Long>as() : Result.ok(offset));
     }
     Supplier<CompletionStage<Result<Long>>> append =
-        () -> idempotency.during(() -> session.fs().append(handle, source, killsPrivileges));
+        () ->
+            idempotency.during(
+                () -> session.fs().append(handle, source, killsPrivileges, modeOf(r)));
     if (!FuseWriteRequest.hasDirectFlag(m, r.body())) {
       return append.get();
     }
@@ -75,12 +78,20 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
     MemorySegment m = r.memory();
     long handle = FuseWriteRequest.handle(m, r.body());
     long offset = FuseWriteRequest.offset(m, r.body());
-    if (FuseWriteRequest.hasDirectFlag(m, r.body())) {
-      return session.fs().writeThrough(handle, offset, source, killsPrivileges);
+    return switch (modeOf(r)) {
+      case THROUGH -> session.fs().writeThrough(handle, offset, source, killsPrivileges);
+      case BEFORE_SYNC -> session.fs().writeBeforeSync(handle, offset, source, killsPrivileges);
+      case BACK -> session.fs().write(handle, offset, source, killsPrivileges);
+    };
+  }
+
+  private static WriteMode modeOf(FuseRequest r) {
+    if (FuseWriteRequest.hasDirectFlag(r.memory(), r.body())) {
+      return WriteMode.THROUGH;
     }
-    return FuseWriteRequest.syncsData(m, r.body())
-        ? session.fs().writeBeforeSync(handle, offset, source, killsPrivileges)
-        : session.fs().write(handle, offset, source, killsPrivileges);
+    return FuseWriteRequest.syncsData(r.memory(), r.body())
+        ? WriteMode.BEFORE_SYNC
+        : WriteMode.BACK;
   }
 
   private static boolean clearsSetGid(FuseRequest r, Attributes a) {

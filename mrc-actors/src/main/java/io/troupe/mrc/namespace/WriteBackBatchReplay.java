@@ -252,6 +252,7 @@ final class WriteBackBatchReplay {
           case BufferedMetadataChange.Unlink _,
               BufferedMetadataChange.RemoveDirectory _,
               BufferedMetadataChange.SetAttributes _,
+              BufferedMetadataChange.AddXattr _,
               BufferedMetadataChange.ReportSize _ ->
               false;
         };

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
@@ -60,6 +61,13 @@ record WriteBackConflictCheck(
                   && ifPossiblyChanged(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
               ? (isChangedAfter(c.inode(), c) ? INODE_CHANGED : MAY_BE_CHANGED)
               : NONE;
+      // An ACL also replaces the mode. The operation detects any other attribute of that name.
+      case BufferedMetadataChange.AddXattr c ->
+          Acl.isAclXattr(c.name())
+                  && mayReach.test(c.inode())
+                  && ifChangedAfter(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
+              ? INODE_CHANGED
+              : NONE;
       case BufferedMetadataChange.Make _,
           BufferedMetadataChange.Link _,
           BufferedMetadataChange.ReportSize _ ->
@@ -83,6 +91,12 @@ record WriteBackConflictCheck(
     return change.isOfReader()
         || (c.replaced().equals(Optional.of(change.replacedIn(current)))
             && (current.isDirectory() || (mode & SET_ID_BITS) == 0));
+  }
+
+  private boolean commutes(BufferedMetadataChange.AddXattr acl, Attributes current) {
+    return current.mode() == acl.replacedMode()
+        && (current.isDirectory() || !current.isSetUidOrSetGid())
+        && tables.xattr(acl.inode(), acl.name()).isEmpty();
   }
 
   private Optional<String> ofRemoval(

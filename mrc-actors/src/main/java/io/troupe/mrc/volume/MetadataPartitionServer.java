@@ -518,10 +518,14 @@ final class MetadataPartitionServer {
       if (read instanceof VolumeCommand.Lookup c) {
         crossPartitionHandler.lookup(cached, c, original);
       } else if (read instanceof VolumeCommand.Describe c && reader != 0) {
-        boolean isSoleOpener =
-            partitionOpenFileTracker.hasNoOtherOpener(
-                c.inode(), delegationHandler.delegations().session(reader));
-        c.replyTo().tell(cached.describe(c.inode()).map(d -> d.withNoOtherOpener(isSoleOpener)));
+        var session = delegationHandler.delegations().session(reader);
+        boolean isSoleOpener = partitionOpenFileTracker.hasNoOtherOpener(c.inode(), session);
+        boolean hasNoSilent = partitionOpenFileTracker.isOpenOnlyBy(c.inode(), session);
+        c.replyTo()
+            .tell(
+                cached
+                    .describe(c.inode())
+                    .map(d -> d.withNoOtherOpener(isSoleOpener, hasNoSilent)));
       } else if (read instanceof VolumeCommand.GetProtection c) {
         Result<InodePermissions> found = cached.protection(c.inode(), c.name());
         c.replyTo().tell(found);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
@@ -23,10 +24,12 @@ import io.troupe.actors.volume.LostAndFoundDirectory;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.actors.volume.XattrMode;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -356,6 +359,46 @@ final class WriteBackBatchReplayTest {
 
   private BufferedMetadataChange chmod(long file, int mode) {
     return set(file, AttributeChange.NONE.withMode(mode));
+  }
+
+  @Test
+  void aBufferedAttributeReplacesNeitherALaterOneNorALaterMode() {
+    long file = create(100, A);
+    BufferedMetadataChange[] changes = {
+      addXattr(file, Name.of("user.a")),
+      addXattr(file, Name.of("user.b")),
+      addXattr(file, Acl.ACCESS)
+    };
+    at(120, n -> n.xattrs().setXattr(file, Name.of("user.a"), new byte[1], XattrMode.SET));
+    at(120, n -> n.attributes().setAttributes(file, AttributeChange.NONE.withMode(0600)));
+
+    assertThat(replay(changes)).containsExactly(1L, 3L);
+    assertThat(namespace.attributes(file).orThrow().mode()).isEqualTo(0100600);
+  }
+
+  @Test
+  void aBufferedAclProtectsAFileThatOthersHaveWritten() {
+    long file = create(100, A);
+    BufferedMetadataChange acl = addXattr(file, Acl.ACCESS);
+    write(120, file);
+
+    assertThat(replay(acl)).isEmpty();
+    assertThat(namespace.attributes(file).orThrow().mode()).isEqualTo(0100670);
+  }
+
+  private BufferedMetadataChange addXattr(long file, Name name) {
+    // user::rw-, user:7:rwx, group::r--, mask::rwx, other::---
+    byte[] acl =
+        HexFormat.of()
+            .parseHex(
+                "0200000001000600ffffffff020007000700000004000400ffffffff10000700ffffffff20000000ffffffff");
+    return new BufferedMetadataChange.AddXattr(
+        ACKNOWLEDGED,
+        file,
+        name,
+        acl,
+        namespace.attributes(file).orThrow().mode(),
+        OptionalInt.empty());
   }
 
   @Test

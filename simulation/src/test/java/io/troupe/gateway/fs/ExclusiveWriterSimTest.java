@@ -1,23 +1,36 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -36,10 +49,21 @@ final class ExclusiveWriterSimTest {
     int writes;
 
     NewFile(ScriptedClusterSim sim, String name) {
+      this(sim, name, false);
+    }
+
+    NewFile(ScriptedClusterSim sim, String name, boolean usesMknod) {
       this.sim = sim;
       this.name = Name.of(name);
       var unused = sim.call(sim.first, fs -> fs.lookup(ROOT, Name.of(name)));
-      OpenedFile file = call(fs -> fs.create(ROOT, Name.of(name), 0644, Caller.ROOT, true, false));
+      OpenedFile file =
+          call(
+              fs ->
+                  usesMknod
+                      ? then(
+                          fs.makeNode(ROOT, Name.of(name), 0100644, 0, Caller.ROOT),
+                          made -> fs.open(made.inode(), false))
+                      : fs.create(ROOT, Name.of(name), 0644, Caller.ROOT, true, false));
       inode = file.attributes().inode();
       handle = file.handle();
       sim.first.opened(handle, inode);
@@ -71,6 +95,35 @@ final class ExclusiveWriterSimTest {
       sim.first.written(handle);
     }
 
+    void append(int length, WriteMode mode) {
+      long end = expected.length;
+      MemorySegment data = nextData(expected.length, length);
+      long offset = call(fs -> fs.append(handle, data, false, mode));
+      sim.first.written(handle);
+      assertThat(offset).isEqualTo(end);
+    }
+
+    /** Starts an append whose reply the mount's process never sends. */
+    CompletableFuture<Result<Long>> appendWithoutReply(int length, WriteMode mode) {
+      MemorySegment data = nextData(expected.length, length);
+      AtomicInteger attempts = new AtomicInteger();
+      return sim.start(
+              sim.first,
+              fs -> {
+                CompletionStage<Result<Long>> reply = fs.append(handle, data, false, mode);
+                return attempts.getAndIncrement() == 0
+                    ? new CompletableFuture<Result<Long>>()
+                    : reply;
+              })
+          .whenComplete((_, _) -> sim.first.written(handle));
+    }
+
+    void appendFromOtherMount(int length) {
+      MemorySegment data = nextData(expected.length, length);
+      onOtherMount(
+          other -> sim.call(sim.second, fs -> fs.append(other, data, false, WriteMode.BACK)));
+    }
+
     private long openOnOtherMount() {
       sim.call(sim.second, fs -> fs.lookup(ROOT, name)).orThrow();
       return sim.call(sim.second, fs -> fs.open(inode, false)).orThrow().handle();
@@ -78,8 +131,12 @@ final class ExclusiveWriterSimTest {
 
     void writeFromOtherMount(int offset, int length) {
       MemorySegment data = nextData(offset, length);
+      onOtherMount(other -> sim.call(sim.second, fs -> fs.write(other, offset, data, false)));
+    }
+
+    private void onOtherMount(LongFunction<Result<?>> write) {
       long other = openOnOtherMount();
-      sim.call(sim.second, fs -> fs.write(other, offset, data, false)).orThrow();
+      write.apply(other).orThrow();
       sim.call(sim.second, fs -> fs.fsync(other)).orThrow();
       sim.call(sim.second, fs -> fs.release(other)).orThrow();
     }
@@ -151,7 +208,7 @@ final class ExclusiveWriterSimTest {
     for (int i = 0; followsBurst && i < 12; i++) {
       new NewFile(sim, "earlier" + i).close();
     }
-    return new NewFile(sim, "file");
+    return new NewFile(sim, "file", seed % 4 == 0);
   }
 
   /** Takes the upper quartile, because the first steps and periodic requests add round trips. */
@@ -173,6 +230,202 @@ final class ExclusiveWriterSimTest {
 
   @Test
   void aSyncedAppendTakesOneRoundTrip() throws IOException {
+    for (WriteMode mode : new WriteMode[] {WriteMode.BACK, WriteMode.BEFORE_SYNC}) {
+      NewFile log = newFile(1, false);
+
+      long trips =
+          usualRoundTrips(
+              log,
+              () -> {
+                log.append(512, mode);
+                log.call(fs -> fs.fsync(log.handle));
+              });
+
+      assertThat(trips).as("%s", mode).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void anAppenderBuffersAgainAfterAnotherClientHasLeft() throws IOException {
+    NewFile log = newFile(1, false);
+    log.appendFromOtherMount(10);
+    for (int i = 0; i < 4; i++) {
+      log.sim.pass(2);
+      log.append(10, WriteMode.BACK);
+    }
+
+    assertThat(usualRoundTrips(log, () -> log.append(10, WriteMode.BACK))).isZero();
+    assertThat(usualRoundTrips(log, () -> log.append(10, WriteMode.THROUGH))).isEqualTo(1);
+    log.checkFromOtherMount();
+  }
+
+  @Test
+  void anOsdPlacesEachAppendWhileASilentClientHasTheFileOpen() throws IOException {
+    NewFile log = newFile(1, false);
+    ScriptedClusterSim sim = log.sim;
+    SimMount silent = sim.cluster.mounts.getLast();
+    sim.call(silent, fs -> fs.open(log.inode, false)).orThrow();
+    silent.pauseUntil(sim.in(1_000));
+    for (int i = 0; i < 60; i++) {
+      sim.pass(2);
+      log.append(10, WriteMode.BACK);
+    }
+
+    assertThat(usualRoundTrips(log, () -> log.append(10, WriteMode.BACK))).isEqualTo(1);
+    assertThat(usualRoundTrips(log, () -> log.write(log.expected.length, 10))).isZero();
+  }
+
+  @Test
+  void appendsOfTwoMountsNeverOverlap() {
+    SeededSimulationRunner.each(
+        200,
+        seed -> {
+          Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+          NewFile log = newFile(seed, random.nextBoolean());
+          ScriptedClusterSim sim = log.sim;
+          List<CompletableFuture<Result<Long>>> offsets = new ArrayList<>();
+          for (int i = 0; i < 40; i++) {
+            byte[] line = new byte[100];
+            Arrays.fill(line, (byte) (i + 1));
+            if (i > 0 && random.nextInt(10) == 0) {
+              offsets.add(sim.start(sim.second, fs -> appendAndClose(fs, log, line)));
+            } else {
+              offsets.add(
+                  sim.start(
+                      sim.first,
+                      fs ->
+                          fs.append(
+                              log.handle, MemorySegment.ofArray(line), false, WriteMode.BACK)));
+              sim.await(offsets.getLast()).orThrow();
+            }
+            sim.pass(random.nextInt(4) == 0 ? 2 : 0);
+          }
+
+          log.expected = new byte[100 * offsets.size()];
+          for (int i = 0; i < offsets.size(); i++) {
+            int at = sim.await(offsets.get(i)).orThrow().intValue();
+            Arrays.fill(log.expected, at, at + 100, (byte) (i + 1));
+          }
+          assertThat(log.expected).doesNotContain(0);
+          log.checkFromOtherMount();
+        });
+  }
+
+  private static CompletionStage<Result<Long>> appendAndClose(
+      VolumeFileSystem fs, NewFile log, byte[] line) {
+    return then(
+        then(fs.lookup(ROOT, log.name), _ -> fs.open(log.inode, false)),
+        file ->
+            then(
+                fs.append(file.handle(), MemorySegment.ofArray(line), false, WriteMode.BACK),
+                offset -> map(fs.release(file.handle()), _ -> offset)));
+  }
+
+  @Test
+  void aResentAppendThatWasNotBufferedLeavesAnotherClientsDataAlone() throws IOException {
+    NewFile log = newFile(1, false);
+    log.append(10, WriteMode.BACK);
+    var record =
+        new IdempotencyRecord() {
+          Optional<Note> saved = Optional.empty();
+
+          @Override
+          public Optional<Note> before() {
+            return saved;
+          }
+
+          @Override
+          public void note(Note note) {
+            saved = Optional.of(note);
+          }
+        };
+    MemorySegment line = MemorySegment.ofArray(new byte[] {-1});
+    Function<VolumeFileSystem, CompletionStage<Result<Long>>> append =
+        fs -> record.during(() -> fs.append(log.handle, line, false, WriteMode.BACK));
+    log.call(append);
+    assertThat(log.truncate(10)).as("only the note is left").isTrue();
+    log.appendFromOtherMount(20);
+
+    assertThat(log.call(append)).isEqualTo(30L);
+    log.check(0, 30);
+  }
+
+  @Test
+  void aNewFileGetsAttributesAndAnAclWithoutARoundTrip() throws IOException {
+    NewFile file = newFile(1, true);
+    Name tag = Name.of("user.tag");
+    // user::rw-, user:7:rwx, group::r--, mask::rwx, other::---
+    byte[] acl =
+        HexFormat.of()
+            .parseHex(
+                "0200000001000600ffffffff020007000700000004000400ffffffff10000700ffffffff20000000ffffffff");
+    long before = file.sim.first.roundTrips();
+
+    file.call(fs -> fs.setXattr(file.inode, tag, new byte[] {1}, XattrMode.SET));
+    file.call(fs -> fs.setXattr(file.inode, Acl.ACCESS, acl, XattrMode.SET));
+    List<Name> names = file.call(fs -> fs.listXattrs(file.inode));
+    Attributes predicted = file.call(fs -> fs.getAttributes(file.inode));
+
+    assertThat(file.sim.first.roundTrips()).isEqualTo(before);
+    assertThat(names).containsExactlyInAnyOrder(tag, Acl.ACCESS);
+    assertThat(predicted.mode()).isEqualTo(0100670);
+    for (SimMount mount : List.of(file.sim.first, file.sim.second)) {
+      assertThat(file.sim.call(mount, fs -> fs.getXattr(file.inode, tag)).orThrow())
+          .containsExactly(1);
+      assertThat(file.sim.call(mount, fs -> fs.getXattr(file.inode, Acl.ACCESS)).orThrow())
+          .isEqualTo(acl);
+    }
+    assertThat(file.sim.cluster.mrc.describe(file.inode).attributes()).isEqualTo(predicted);
+  }
+
+  @Test
+  void randomChangesOfAttributesAreSeenByAllMounts() {
+    SeededSimulationRunner.each(
+        200,
+        seed -> {
+          Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+          NewFile file = newFile(seed, true);
+          Set<Name> model = new HashSet<>();
+          for (int step = 0; step < 15; step++) {
+            xattrStep(file, random, model);
+          }
+        });
+  }
+
+  private static void xattrStep(NewFile file, Random random, Set<Name> model) {
+    ScriptedClusterSim sim = file.sim;
+    SimMount mount = random.nextInt(6) == 0 ? sim.second : sim.first;
+    sim.call(mount, fs -> fs.lookup(ROOT, file.name)).orThrow();
+    Name name = Name.of("user." + random.nextInt(4));
+    switch (random.nextInt(12)) {
+      case 0 -> killMount(sim);
+      case 1 ->
+          assertThat(
+                  sim.call(mount, fs -> fs.removeXattr(file.inode, name)) instanceof Result.Ok<?>)
+              .isEqualTo(model.remove(name));
+      case 2, 3 ->
+          assertThat(sim.call(mount, fs -> fs.getXattr(file.inode, name)) instanceof Result.Ok<?>)
+              .isEqualTo(model.contains(name));
+      case 4, 5, 6 ->
+          assertThat(sim.call(mount, fs -> fs.listXattrs(file.inode)).orThrow())
+              .containsExactlyInAnyOrderElementsOf(model);
+      default -> {
+        XattrMode mode = XattrMode.values()[random.nextInt(3)];
+        boolean succeeds =
+            mode == XattrMode.SET || model.contains(name) == (mode == XattrMode.REPLACE);
+        assertThat(
+                sim.call(mount, fs -> fs.setXattr(file.inode, name, new byte[1], mode))
+                    instanceof Result.Ok<?>)
+            .isEqualTo(succeeds);
+        if (succeeds) {
+          model.add(name);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aSyncedWriteAtTheEndTakesOneRoundTrip() throws IOException {
     for (WriteMode mode : new WriteMode[] {WriteMode.BACK, WriteMode.BEFORE_SYNC}) {
       NewFile log = newFile(1, false);
 
@@ -228,7 +481,8 @@ final class ExclusiveWriterSimTest {
         usualRoundTrips(
             first,
             () -> {
-              NewFile file = new NewFile(first.sim, "copy" + names.incrementAndGet());
+              NewFile file =
+                  new NewFile(first.sim, "copy" + names.incrementAndGet(), names.get() % 2 == 0);
               file.write(0, 100);
               file.reopen(true);
               file.reopen(false);
@@ -348,8 +602,10 @@ final class ExclusiveWriterSimTest {
     int size = file.expected.length;
     int offset = random.nextBoolean() ? size : random.nextInt(size + PAGE);
     int length = random.nextInt(1, PAGE);
-    int what = random.nextInt(60);
-    if (what < 20) {
+    int what = random.nextInt(85);
+    if (what >= 60) {
+      appendStep(file, random, length);
+    } else if (what < 20) {
       file.write(offset, length);
     } else if (what < 35) {
       int newSize = random.nextBoolean() ? offset : Math.max(0, size - length / 2);
@@ -368,6 +624,20 @@ final class ExclusiveWriterSimTest {
       file.writeFromOtherMount(offset, length);
     } else {
       killMount(file.sim);
+    }
+  }
+
+  private static void appendStep(NewFile file, Random random, int length) {
+    WriteMode mode = random.nextBoolean() ? WriteMode.BACK : WriteMode.values()[random.nextInt(3)];
+    switch (random.nextInt(12)) {
+      case 0 -> file.appendFromOtherMount(length);
+      case 1 -> {
+        var reply = file.appendWithoutReply(length, mode);
+        file.sim.pass(random.nextInt(2));
+        killMount(file.sim);
+        assertThat(file.sim.await(reply).orThrow()).isEqualTo(file.expected.length - length);
+      }
+      default -> file.append(length, mode);
     }
   }
 

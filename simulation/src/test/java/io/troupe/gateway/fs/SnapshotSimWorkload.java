@@ -358,7 +358,8 @@ final class SnapshotSimWorkload implements ClusterFaultInjector.Workload {
             "append" + range,
             content,
             fs ->
-                fs.append(handle, bytes, false).thenApply(result -> checkPlace(file, result, from)),
+                fs.append(handle, bytes, false, WriteMode.BACK)
+                    .thenApply(result -> checkPlace(file, result, from)),
             then);
       } else {
         changeContent(

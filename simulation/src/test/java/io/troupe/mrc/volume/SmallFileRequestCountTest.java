@@ -553,7 +553,7 @@ final class SmallFileRequestCountTest {
     long file = done(reader.fs.lookup(directory, Name.of("first19"))).inode();
     List<Acl.Entry> withMask = new ArrayList<>(Acl.ofMode(0660).entries());
     withMask.add(2, new Acl.Entry(0x10, 4, 0));
-    done(reader.fs.setXattr(file, Acl.ACCESS, new Acl(withMask).encode(), XattrMode.SET));
+    done(reader.fs.setXattr(file, Acl.ACCESS, new Acl(withMask).encode(), XattrMode.REPLACE));
     done(reader.fs.link(file, directory, Name.of("claims it again")));
     assertThat(done(reader.fs.listXattrs(file))).containsExactly(Acl.ACCESS);
 
@@ -571,7 +571,7 @@ final class SmallFileRequestCountTest {
     done(reader.fs.fsyncDirectory(directory));
     assertThat(reader.requests).isEmpty();
 
-    done(reader.fs.setXattr(file, Name.of("user.a"), new byte[1], XattrMode.SET));
+    done(reader.fs.setXattr(file, Name.of("trusted.a"), new byte[1], XattrMode.SET));
     done(reader.fs.fsyncDirectory(directory));
     assertThat(reader.count(VolumeCommand.Sync.class)).isOne();
 
