@@ -142,6 +142,7 @@ final class BufferedWriteSender {
     long current = leases.leaseGeneration(inode);
     boolean isAdded =
         writeBack.mayBuffer(inode)
+            && !buffer.isFull()
             && acceptsWrites(current, target)
             && extents.add(leaseNumber, journal, target, offset, ranges, source);
     if (isAdded) {
@@ -192,6 +193,7 @@ final class BufferedWriteSender {
   void recover(List<WriteMemoryBudget.Copy> copies) {
     isSuspended = true;
     extents.recover(copies);
+    buffer.setOneByOne(buffer.mayHoldAppends());
   }
 
   // ---- waiting
@@ -222,9 +224,14 @@ final class BufferedWriteSender {
   /**
    * Until the buffer is empty, sends no write before the previous one is stored. The next append
    * goes behind all stored data, so a failed write would otherwise leave a hole.
+   *
+   * @return false, with nothing changed, if too many writes are buffered for that
    */
-  void sendOneByOne() {
-    buffer.setOneByOne(true);
+  boolean trySendOneByOne() {
+    if (buffer.isShort()) {
+      buffer.setOneByOne(true);
+    }
+    return buffer.isShort();
   }
 
   /** Sends the newest extent without waiting for a write that would join it. */

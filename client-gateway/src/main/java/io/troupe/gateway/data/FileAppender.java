@@ -32,7 +32,7 @@ public record FileAppender(
             () -> {
               Optional<Note> before = memo.before();
               if (before.isPresent() && before.get().b() == BUFFERED) {
-                return open.beforeChange(() -> repeat(before.get().c(), (int) before.get().d()));
+                return open.beforeChange(() -> repeat(before.get().c()));
               }
               return mayBuffer && before.isEmpty() ? buffer() : atOsd(before);
             });
@@ -59,11 +59,13 @@ public record FileAppender(
 
   /** The file may have changed while the append waited for memory, quota or its OSD. */
   private boolean claim(long offset) {
-    if (!open.appender().knowsEnd(exclusiveSince()) || offset != open.content().sizeBytes()) {
+    if (!open.appender().knowsEnd(exclusiveSince())
+        || offset != open.content().sizeBytes()
+        || !open.sender(writeBack).trySendOneByOne()) {
       return false;
     }
-    open.sender(writeBack).sendOneByOne();
-    memo.note(new Note(0, BUFFERED, offset, open.content().truncateEpoch()));
+
+    memo.note(new Note(0, BUFFERED, offset, 0));
     return true;
   }
 
@@ -89,10 +91,16 @@ public record FileAppender(
    * A dead process may have buffered the append, or else another client may have taken its range.
    * Only the data tells, which may lie beyond the known size. Writing it again restores the size.
    */
+  private CompletionStage<Result<Long>> repeat(long offset) {
+    return then(
+        writeBack.content().describe(open, Long.MAX_VALUE),
+        _ -> repeat(offset, open.content().target().epoch()));
+  }
+
   private CompletionStage<Result<Long>> repeat(long offset, int truncateEpoch) {
     OpenFileIo content = writeBack.content();
     return then(
-        then(content.describe(open, Long.MAX_VALUE), _ -> isStored(offset, truncateEpoch)),
+        isStored(offset, truncateEpoch),
         isStored ->
             isStored
                 ? map(
@@ -102,9 +110,7 @@ public record FileAppender(
 
   private CompletionStage<Result<Boolean>> isStored(long offset, int truncateEpoch) {
     FileWriteState.Target target = open.content().target();
-    if (target.epoch() != truncateEpoch) {
-      return ok(false);
-    }
+
     MemorySegment found = MemorySegment.ofArray(new byte[(int) source.byteSize()]);
     UncommittedWriteReplayer.ReadObserver replies =
         writeBack.content().writeReplayer().readObserver(open);

@@ -18,6 +18,8 @@ final class WriteBuffer {
   /** Half of what {@link io.troupe.gateway.io.ThrottledObjectIo} allows one file on one OSD. */
   private static final int MAX_IN_FLIGHT = 64;
 
+  private static final int MAX_ONE_BY_ONE = 8;
+
   /** One write, or several adjacent ones, within one object. */
   static final class Extent {
     final WriteMemoryBudget.Copy copy;
@@ -90,6 +92,21 @@ final class WriteBuffer {
 
   WriteBuffer(boolean ordersOverlaps) {
     this.ordersOverlaps = ordersOverlaps;
+  }
+
+  /** Whether the extents are few enough to be sent one by one within a recall's deadline. */
+  boolean isShort() {
+    return all.size() < MAX_ONE_BY_ONE;
+  }
+
+  boolean isFull() {
+    return isOneByOne && !isShort();
+  }
+
+  /** Whether the extents could be buffered appends, which the journal does not mark. */
+  boolean mayHoldAppends() {
+    return all.stream().mapToLong(e -> e.sequence).distinct().count() <= MAX_ONE_BY_ONE
+        && all.stream().anyMatch(e -> e.offset == e.sizeBeforeBytes);
   }
 
   /** Limits the extents in flight to one. */

@@ -279,9 +279,11 @@ final class WriteBackTest {
     await(first.run(true)).orThrow();
     sent.clear();
 
-    for (long object = 1; object <= 3; object++) {
+    for (long object = 1; object <= 8; object++) {
       assertThat(later.run(true)).isCompletedWithValue(Result.ok(object * OBJECT));
     }
+
+    assertThat(write(0, 1, 1)).as("a ninth extent").isNotDone();
 
     assertThat(sent).hasSize(1);
     sim.run();

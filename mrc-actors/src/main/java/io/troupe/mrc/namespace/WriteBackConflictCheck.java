@@ -65,8 +65,8 @@ record WriteBackConflictCheck(
       case BufferedMetadataChange.AddXattr c ->
           Acl.isAclXattr(c.name())
                   && mayReach.test(c.inode())
-                  && ifChangedAfter(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
-              ? INODE_CHANGED
+                  && ifPossiblyChanged(c.inode(), c).filter(a -> !commutes(c, a)).isPresent()
+              ? (isChangedAfter(c.inode(), c) ? INODE_CHANGED : MAY_BE_CHANGED)
               : NONE;
       case BufferedMetadataChange.Make _,
           BufferedMetadataChange.Link _,
