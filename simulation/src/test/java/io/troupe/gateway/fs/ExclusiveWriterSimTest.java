@@ -410,7 +410,7 @@ final class ExclusiveWriterSimTest {
           assertThat(sim.call(mount, fs -> fs.listXattrs(file.inode)).orThrow())
               .containsExactlyInAnyOrderElementsOf(model);
       default -> {
-        XattrMode mode = XattrMode.values()[random.nextInt(3)];
+        XattrMode mode = List.of(XattrMode.values()).get(random.nextInt(3));
         boolean succeeds =
             mode == XattrMode.SET || model.contains(name) == (mode == XattrMode.REPLACE);
         assertThat(
@@ -628,7 +628,8 @@ final class ExclusiveWriterSimTest {
   }
 
   private static void appendStep(NewFile file, Random random, int length) {
-    WriteMode mode = random.nextBoolean() ? WriteMode.BACK : WriteMode.values()[random.nextInt(3)];
+    WriteMode mode =
+        random.nextBoolean() ? WriteMode.BACK : List.of(WriteMode.values()).get(random.nextInt(3));
     switch (random.nextInt(12)) {
       case 0 -> file.appendFromOtherMount(length);
       case 1 -> {
