@@ -25,14 +25,17 @@ public record FileAppender(
   /** Replaces the number of the append, an int, in the note of a buffered one. */
   private static final long BUFFERED = Long.MIN_VALUE;
 
+  /** Like {@link #BUFFERED}, until the data is in the journal. Nothing has been sent by then. */
+  private static final long CLAIMED = BUFFERED + 1;
+
   /** Appends after this client's earlier appends, and returns the offset of the data. */
   public CompletionStage<Result<Long>> run(boolean mayBuffer) {
     return open.appender()
         .enqueue(
             () -> {
               Optional<Note> before = memo.before();
-              if (before.isPresent() && before.get().b() == BUFFERED) {
-                return open.beforeChange(() -> repeat(before.get().c()));
+              if (before.filter(n -> n.b() == BUFFERED || n.b() == CLAIMED).isPresent()) {
+                return resume(before.get());
               }
               return mayBuffer && before.isEmpty() ? buffer() : atOsd(before);
             });
@@ -54,7 +57,12 @@ public record FileAppender(
     }
     return then(
         writeBack.tryBuffer(open, offset, source, () -> claim(offset)),
-        isBuffered -> isBuffered ? ok(offset) : atOsd(Optional.empty()));
+        isBuffered -> isBuffered ? ok(noteBuffered(offset)) : atOsd(Optional.empty()));
+  }
+
+  private long noteBuffered(long offset) {
+    memo.note(new Note(0, BUFFERED, offset, 0));
+    return offset;
   }
 
   /** The file may have changed while the append waited for memory, quota or its OSD. */
@@ -65,7 +73,7 @@ public record FileAppender(
       return false;
     }
 
-    memo.note(new Note(0, BUFFERED, offset, 0));
+    memo.note(new Note(0, CLAIMED, offset, 0));
     return true;
   }
 
@@ -88,8 +96,20 @@ public record FileAppender(
   }
 
   /**
-   * A dead process may have buffered the append, or else another client may have taken its range.
-   * Only the data tells, which may lie beyond the known size. Writing it again restores the size.
+   * If the dead process has not journaled the append, equal data in its range is another client's.
+   */
+  private CompletionStage<Result<Long>> resume(Note note) {
+    long offset = note.c();
+    if (note.b() == CLAIMED && open.appender().recoveredEnd() < offset + source.byteSize()) {
+      return atOsd(Optional.empty());
+    }
+    noteBuffered(offset);
+    return open.beforeChange(() -> repeat(offset));
+  }
+
+  /**
+   * The journaled append may have been discarded or truncated. Only the data tells, which may lie
+   * beyond the known size. Writing it again restores the size.
    */
   private CompletionStage<Result<Long>> repeat(long offset) {
     return then(

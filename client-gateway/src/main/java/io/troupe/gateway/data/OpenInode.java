@@ -203,6 +203,9 @@ public final class OpenInode {
     if (request.kind() == ObjectRequest.Kind.WRITE) {
       long offset = offsetOf(request);
       content.filled(request.truncateEpoch(), offset, offset + request.lengthBytes());
+      if (request.truncateEpoch() == content.truncateEpoch()) {
+        appender().recovered(offset + request.lengthBytes());
+      }
     }
   }
 

@@ -29,6 +29,16 @@ final class PerFileAppendQueue {
   private boolean inFlight;
   private boolean looping;
   private long endKnownSince;
+  private long recoveredEnd;
+
+  /** Records the end offset of a write in a dead process's journal. */
+  void recovered(long end) {
+    recoveredEnd = Math.max(recoveredEnd, end);
+  }
+
+  long recoveredEnd() {
+    return recoveredEnd;
+  }
 
   /**
    * Records the {@linkplain DataWriteBack#exclusiveSince period of exclusive access} in which an

@@ -350,6 +350,54 @@ final class ExclusiveWriterSimTest {
     log.check(0, 30);
   }
 
+  /** The record of a request whose process dies before it saves a second note. */
+  private static final class FirstNoteOnly implements IdempotencyRecord {
+    private Optional<Note> saved = Optional.empty();
+
+    @Override
+    public Optional<Note> before() {
+      return saved;
+    }
+
+    @Override
+    public void note(Note note) {
+      saved = saved.or(() -> Optional.of(note));
+    }
+
+    long append(NewFile log, MemorySegment line) {
+      return log.call(fs -> during(() -> fs.append(log.handle, line, false, WriteMode.BACK)));
+    }
+  }
+
+  @Test
+  void aResentAppendIsNotMistakenForAnotherClientsEqualOne() throws IOException {
+    NewFile log = newFile(1, false);
+    log.append(10, WriteMode.BACK);
+    MemorySegment line = log.nextData(10, 5);
+    FirstNoteOnly request = new FirstNoteOnly();
+    request.append(log, line);
+    log.call(fs -> fs.truncateOpenFile(log.inode, 10)); // leaves only the note
+    killMount(log.sim);
+    log.onOtherMount(
+        other -> log.sim.call(log.sim.second, fs -> fs.append(other, line, false, WriteMode.BACK)));
+
+    assertThat(request.append(log, line)).isEqualTo(15);
+    log.check(0, 15);
+  }
+
+  @Test
+  void aResentAppendThatWasJustJournaledIsNotRepeated() throws IOException {
+    NewFile log = newFile(1, false);
+    log.append(10, WriteMode.BACK);
+    MemorySegment line = log.nextData(10, 5);
+    FirstNoteOnly request = new FirstNoteOnly();
+    request.append(log, line);
+    killMount(log.sim);
+
+    assertThat(request.append(log, line)).isEqualTo(10);
+    log.checkFromOtherMount();
+  }
+
   @Test
   void aNewFileGetsAttributesAndAnAclWithoutARoundTrip() throws IOException {
     NewFile file = newFile(1, true);
