@@ -502,17 +502,14 @@ final class WriteSequenceTracker {
     }
     long from = begin;
     WrittenRange added = r;
-    Map.Entry<Long, WrittenRange> before = ranges.floorEntry(begin);
+    Map.Entry<Long, WrittenRange> before = ranges.lowerEntry(begin);
     if (before != null && before.getValue().end() >= begin) {
       WrittenRange b = before.getValue();
       if (canMerge(b, r)) { // sequential writes
         from = before.getKey();
         added = new WrittenRange(Math.max(b.end(), r.end()), b.low(), r.high(), r.kind());
       } else {
-        ranges.remove(before.getKey());
-        if (before.getKey() < begin) {
-          ranges.put(before.getKey(), b.until(begin));
-        }
+        ranges.put(before.getKey(), b.until(begin));
         if (b.end() > r.end()) {
           ranges.put(r.end(), b);
         }

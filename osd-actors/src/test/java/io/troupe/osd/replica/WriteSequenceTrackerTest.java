@@ -141,6 +141,31 @@ final class WriteSequenceTrackerTest {
   }
 
   @Test
+  void sequentialWritesAfterATruncateMerge() {
+    long old = file.written(0, 0, 100, false);
+    crash();
+    file.truncated(100, 1 << 20);
+    for (int i = 0; i <= WriteSequenceTracker.MAX_RANGES; i++) {
+      file.written(0, 100 + i, 1, false);
+    }
+
+    assertThat(checkReplay(old, 0, 100)).isEqualTo(missing(new MissingPart(0, 100)));
+  }
+
+  @Test
+  void sequentialOverwritesOfAnEarlierIncarnationMerge() {
+    file.written(0, 0, 1 << 20, false);
+    sync();
+    long old = file.written(0, 0, 100, false);
+    crash();
+    for (int i = 0; i <= WriteSequenceTracker.MAX_RANGES; i++) {
+      file.written(0, 50 + i, 1, false);
+    }
+
+    assertThat(checkReplay(old, 0, 100)).isEqualTo(missing(new MissingPart(0, 50)));
+  }
+
+  @Test
   void truncatedDataIsNotReplayed() {
     long old = file.written(0, 0, 4096, false);
     long behind = file.written(1, 0, 4096, false);
