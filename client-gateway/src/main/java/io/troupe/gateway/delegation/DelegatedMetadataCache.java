@@ -555,7 +555,10 @@ final class DelegatedMetadataCache {
         addName(change, c.newParent(), c.newName());
       }
       case VolumeCommand.SetAttributes c -> addInode(change, c.inode());
-      case VolumeCommand.ReportSize c -> addInode(change, c.inode());
+      case VolumeCommand.ReportSize c -> {
+        addInode(change, c.inode());
+        change.isByExclusiveWriter = isExclusive(c.inode());
+      }
       case VolumeCommand.SetXattr c -> addInode(change, c.inode());
       case VolumeCommand.RemoveXattr c -> addInode(change, c.inode());
       case VolumeCommand.Retire c -> {}

@@ -38,6 +38,9 @@ public final class InFlightMetadataChange {
 
   boolean requestsSoleWriter;
 
+  /** Whether the change reports a file that this client already had to itself. */
+  boolean isByExclusiveWriter;
+
   InFlightMetadataChange(Optional<VolumeCommand.Change> command, int partition, long stamp) {
     this.command = command;
     this.partition = partition;

@@ -13,8 +13,8 @@ import java.util.Optional;
  *
  * @param targets the inodes that the change's names now refer to, or {@link
  *     DelegatedMetadataCache#UNKNOWN}
- * @param attributes the new attributes of inodes that were cached before; those of other inodes may
- *     lack another client's writes
+ * @param attributes the new attributes of inodes that were cached before, or held exclusively;
+ *     those of other inodes may lack another client's writes
  * @param created a new inode
  * @param written a file of which this client may have asked to be the sole writer
  */
@@ -83,7 +83,9 @@ record MetadataCacheUpdate(
       InFlightMetadataChange change, Attributes now, Optional<Long> written) {
     return new MetadataCacheUpdate(
         List.of(),
-        before(change, now.inode()).isPresent() ? List.of(now) : List.of(),
+        before(change, now.inode()).isPresent() || (change.isByExclusiveWriter && now.nlink() > 0)
+            ? List.of(now)
+            : List.of(),
         Optional.empty(),
         written);
   }

@@ -229,6 +229,26 @@ final class ExclusiveWriterSimTest {
   }
 
   @Test
+  void aSyncedWriteAfterATruncateAtTheMrcTakesOneRoundTrip() throws IOException {
+    NewFile log = newFile(1, false);
+    log.write(0, 512, WriteMode.BACK);
+    log.call(fs -> fs.fsync(log.handle));
+    log.call(fs -> fs.truncateOpenFile(log.inode, 0));
+    log.expected = new byte[0];
+
+    long trips =
+        usualRoundTrips(
+            log,
+            () -> {
+              log.write(log.expected.length, 512, WriteMode.BEFORE_SYNC);
+              log.call(fs -> fs.fsync(log.handle));
+            });
+
+    assertThat(trips).isEqualTo(1);
+    log.checkFromOtherMount();
+  }
+
+  @Test
   void aSyncedAppendTakesOneRoundTrip() throws IOException {
     for (WriteMode mode : new WriteMode[] {WriteMode.BACK, WriteMode.BEFORE_SYNC}) {
       NewFile log = newFile(1, false);
