@@ -42,7 +42,6 @@ final class JvmCommandLine {
   private static final List<String> CIPHER_COMPILATION =
       List.of(
           "-XX:CompileCommand=quiet",
-          "-XX:CompileCommand=CompileThresholdScaling,com/sun/crypto/*.*,0.1",
           "-XX:CompileCommand=BackgroundCompilation,com/sun/crypto/provider/GHASH.update,false",
           "-XX:CompileCommand=BackgroundCompilation,com/sun/crypto/provider/CounterMode.crypt,false");
 
@@ -73,11 +72,8 @@ final class JvmCommandLine {
       if (List.of("node", "mount", "up").contains(subcommand)) {
         words.addAll(LONG_LIVED);
       }
-      if (subcommand.equals("node")) {
-        for (String library :
-            List.of("java", "jdk", "sun", "scala", "org/apache", "com/typesafe")) {
-          words.add("-XX:CompileCommand=CompileThresholdScaling," + library + "/*.*,8.0");
-        }
+      if (!subcommand.equals("node")) {
+        words.add("-XX:Tier0InvokeNotifyFreqLog=4");
       }
       words.addAll(
           List.of(
@@ -88,7 +84,7 @@ final class JvmCommandLine {
               "-XX:Tier0ProfileDelayFactor=1",
               "-XX:Tier2ProfileDelayFactor=50",
               "-XX:Tier4InvocationThreshold=2000",
-              "-XX:Tier0InvokeNotifyFreqLog=4",
+              "-XX:C1MaxInlineSize=10",
               "-XX:Tier2InvokeNotifyFreqLog=8",
               "-jar",
               jar.get().toString()));

@@ -1,16 +1,19 @@
 package io.troupe.node.runtime;
 
+import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.stream.Stream;
 import javax.crypto.Cipher;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
@@ -34,6 +37,7 @@ public final class CompilerThreadPriority {
 
   private static final int CIPHER_CALLS = 2_000;
   private static final int PRIO_PROCESS = 0;
+  private static final int SCHED_BATCH = 3;
 
   private CompilerThreadPriority() {}
 
@@ -59,24 +63,40 @@ public final class CompilerThreadPriority {
   }
 
   private static void lowerAll() {
-    try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
+    try {
+      threadsNamed("C[12] Compiler.*").forEach(CompilerThreadPriority::disableWakeUpPreemption);
       compileCipher();
-      for (Path thread : threads) {
-        if (isOptimizingCompiler(thread)) {
-          lower(Integer.parseInt(String.valueOf(thread.getFileName())));
-        }
-      }
+      threadsNamed("C2 Compiler.*").forEach(CompilerThreadPriority::lower);
     } catch (IOException | GeneralSecurityException e) {
       LOG.debug("event=compiler-priority-unchanged", e);
     }
   }
 
-  private static boolean isOptimizingCompiler(Path thread) {
+  private static List<Integer> threadsNamed(String pattern) throws IOException {
+    try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
+      return threads
+          .filter(thread -> nameOf(thread).matches(pattern))
+          .map(thread -> Integer.valueOf(String.valueOf(thread.getFileName())))
+          .toList();
+    }
+  }
+
+  private static String nameOf(Path thread) {
     try {
-      return Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1)
-          .startsWith("C2 Compiler");
+      return Files.readString(thread.resolve("comm"), StandardCharsets.ISO_8859_1).strip();
     } catch (IOException e) {
-      return false; // the thread has ended
+      return ""; // the thread has ended
+    }
+  }
+
+  /** A request that queues a method for compilation would otherwise lose its processor to it. */
+  private static void disableWakeUpPreemption(int thread) {
+    MethodHandle set =
+        link("sched_setscheduler", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
+    try (Arena arena = Arena.ofConfined()) {
+      int unused = (int) set.invokeExact(thread, SCHED_BATCH, arena.allocateFrom(JAVA_INT, 0));
+    } catch (Throwable e) {
+      throw new IllegalStateException("sched_setscheduler", e);
     }
   }
 
