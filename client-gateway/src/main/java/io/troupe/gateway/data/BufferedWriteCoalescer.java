@@ -124,7 +124,9 @@ final class BufferedWriteCoalescer {
     int preferredBytes =
         offset == 0
             ? SmallFileUnsyncedWrites.MAX_FILE_BYTES
-            : offset == previousEnd ? GROWTH * previousLengthBytes : 0;
+            : offset == previousEnd
+                ? Math.max(BufferedWriteSender.MAX_SYNCED_WRITE_BYTES, GROWTH * previousLengthBytes)
+                : 0;
     List<WriteMemoryBudget.Copy> copies = new ArrayList<>(ranges.size());
     for (ObjectRange range : ranges) {
       int maxBytes = striping.objectSizeBytes() - range.offsetInObject();

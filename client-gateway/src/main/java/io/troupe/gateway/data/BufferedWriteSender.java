@@ -258,7 +258,7 @@ final class BufferedWriteSender {
   }
 
   /** Before an fsync: if little is unsynced, the last write carries the sync. */
-  void attachSync(FlushDurabilityLevel level) {
+  void attachSync() {
     if (!hasTail() || !isHealthy() || hasLostLease()) {
       return;
     }
@@ -267,17 +267,25 @@ final class BufferedWriteSender {
     tail.followsUnsynced = !buffer.oldest().equals(Optional.of(tail)) || content.hasUnsynced(osd);
     if (tail.followsUnsynced) {
       // The syncs of the MRC and of other OSDs would follow this one instead of overlapping it.
-      tail.carriesSync =
-          content.isSizeReportable()
-              && (level == FlushDurabilityLevel.DATASYNC || content.mtimeForOsd().isEmpty())
-              && !content.hasUnsyncedBesides(osd)
+      boolean isSmall =
+          !content.hasUnsyncedBesides(osd)
               && content.hasCopiesOfUnsynced(osd)
               && buffer.isAllFor(
                   tail.window, MAX_SYNCED_WRITE_BYTES - content.uncommitted().bytes());
+      tail.carriesSync = isSmall && (content.isSizeReportable() || mtimeForOsd(tail).isPresent());
     } else if (tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES) {
       tail.carriesSync = true;
       content.syncAttached();
     }
+  }
+
+  /**
+   * With a time, the OSD records the write's end as a size, which must not rest on unsynced writes.
+   */
+  private Optional<FileTime> mtimeForOsd(Extent extent) {
+    return !extent.followsUnsynced || content.isMarkedUpTo(extent.offset)
+        ? content.mtimeForOsd()
+        : Optional.empty();
   }
 
   // ---- small files
@@ -480,10 +488,7 @@ final class BufferedWriteSender {
     ObjectRequest plain = extents.request(extent, xlocs);
     ObjectRequest request =
         extent.carriesSync
-            ? new ObjectRequest.SyncedWrite(
-                plain.target(),
-                plain.extent(),
-                extent.followsUnsynced ? Optional.empty() : content.mtimeForOsd())
+            ? new ObjectRequest.SyncedWrite(plain.target(), plain.extent(), mtimeForOsd(extent))
             : extent.usesReserve
                 ? new ObjectRequest.ReserveWrite(plain.target(), plain.extent())
                 : plain;

@@ -170,7 +170,7 @@ public final class FileFlusher {
 
   public CompletionStage<Result<Done>> flush(OpenInode open, FlushDurabilityLevel level) {
     if (level.isDurable()) {
-      open.sender().ifPresent(sender -> sender.attachSync(level));
+      open.sender().ifPresent(BufferedWriteSender::attachSync);
     }
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     Optional<OpenInode.UnsyncedReport> covered =

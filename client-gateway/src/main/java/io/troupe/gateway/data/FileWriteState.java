@@ -859,6 +859,11 @@ public final class FileWriteState {
     return mark.isValid(lease);
   }
 
+  /** Whether the file has a size mark, and the MRC would recover at least that size. */
+  boolean isMarkedUpTo(long bytes) {
+    return mark.isConfirmedUpTo(bytes);
+  }
+
   boolean isMarkInUse(Optional<DirtyFileSizeFlag.Lease> lease) {
     return mark.isInUse(lease);
   }

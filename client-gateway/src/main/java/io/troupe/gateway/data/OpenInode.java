@@ -158,7 +158,7 @@ public final class OpenInode {
 
   /** Sends the buffered writes as the next fsync would, and waits for them. */
   CompletionStage<Result<Done>> drainBeforeSync() {
-    sender.ifPresent(s -> s.attachSync(FlushDurabilityLevel.FSYNC));
+    sender.ifPresent(BufferedWriteSender::attachSync);
     boolean isAttached = content.takeAttachedSync();
     return afterDrain(
         WriteDrainReason.SYNC,

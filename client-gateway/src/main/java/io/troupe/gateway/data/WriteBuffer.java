@@ -43,7 +43,7 @@ final class WriteBuffer {
     /** The next attempt asks the OSD for a sync. */
     boolean carriesSync;
 
-    /** Earlier writes may still be missing after that sync, so it cannot vouch for a file size. */
+    /** Earlier writes may still be missing after that sync. */
     boolean followsUnsynced;
 
     /** A full OSD has refused the write after its file was closed. */

@@ -86,11 +86,11 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
   }
 
   private static WriteMode modeOf(FuseRequest r) {
-    if (FuseWriteRequest.hasDirectFlag(r.memory(), r.body())) {
-      return WriteMode.THROUGH;
+    if (FuseWriteRequest.syncsData(r.memory(), r.body())) {
+      return WriteMode.BEFORE_SYNC;
     }
-    return FuseWriteRequest.syncsData(r.memory(), r.body())
-        ? WriteMode.BEFORE_SYNC
+    return FuseWriteRequest.hasDirectFlag(r.memory(), r.body())
+        ? WriteMode.THROUGH
         : WriteMode.BACK;
   }
 

@@ -17,6 +17,7 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.osd.replica.SimOsd;
+import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -154,6 +155,30 @@ final class SizeMarkSimTest {
     long handle = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow().handle();
     run.call(run.reader, fs -> fs.read(handle, 0, MemorySegment.ofArray(found))).orThrow();
     assertThat(found).containsExactly(7, 1, 7);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void severalWritesShareASyncAndBypassTheMrc(boolean grows) throws IOException {
+    Run run = marked();
+    run.cluster.setNetwork(SimNetworkLink.Profile.IN_ORDER);
+    MemorySegment page = MemorySegment.ofArray(new byte[] {7});
+    long header = run.sizeBytes - 10;
+    int before = run.cluster.mrc.commits();
+
+    for (int i = 0; i < 30; i++) {
+      long last = grows ? run.sizeBytes++ : header + 2;
+      run.call(run.writer, fs -> fs.write(run.handle, header, page, false)).orThrow();
+      run.call(run.writer, fs -> fs.write(run.handle, last, page, false)).orThrow();
+      run.call(run.writer, fs -> fs.fsync(run.handle)).orThrow();
+    }
+
+    assertThat(run.cluster.mrc.commits() - before).isLessThanOrEqualTo(5);
+    Attributes synced = run.lookup(run.writer, LOG).orThrow();
+    run.allLosePower(Duration.ZERO);
+    Attributes found = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow().attributes();
+    assertThat(found.sizeBytes()).isEqualTo(run.sizeBytes);
+    assertThat(found.mtime()).isEqualTo(synced.mtime());
   }
 
   @Test
