@@ -191,6 +191,16 @@ final class KernelCoherenceTest {
   }
 
   @Test
+  void onlyASmallDirectSynchronousWriteCarriesItsSync() {
+    ShellCommandRunner.run(root, "dd if=/dev/zero of=f bs=4k count=1 oflag=direct,dsync");
+    assertThat(calls.calls("writeBeforeSync")).isOne();
+
+    ShellCommandRunner.run(root, "dd if=/dev/zero of=f bs=96k count=1 oflag=direct,dsync");
+    assertThat(calls.calls("writeBeforeSync")).isOne();
+    assertThat(calls.calls("fdatasync")).isEqualTo(2);
+  }
+
+  @Test
   void synchronousWritesAreSyncedBeforeTheyReturn() throws IOException {
     try (OutputStream out = Files.newOutputStream(root.resolve("f"), DSYNC)) {
       out.write(1);

@@ -72,7 +72,7 @@ final class JvmCommandLine {
       if (List.of("node", "mount", "up").contains(subcommand)) {
         words.addAll(LONG_LIVED);
       }
-      if (!subcommand.equals("node")) {
+      if (List.of("mount", "up").contains(subcommand)) {
         words.add("-XX:Tier0InvokeNotifyFreqLog=4");
       }
       words.addAll(

@@ -258,7 +258,7 @@ final class BufferedWriteSender {
   }
 
   /** Before an fsync: if little is unsynced, the last write carries the sync. */
-  void attachSync() {
+  void attachSync(FlushDurabilityLevel level) {
     if (!hasTail() || !isHealthy() || hasLostLease()) {
       return;
     }
@@ -272,11 +272,20 @@ final class BufferedWriteSender {
               && content.hasCopiesOfUnsynced(osd)
               && buffer.isAllFor(
                   tail.window, MAX_SYNCED_WRITE_BYTES - content.uncommitted().bytes());
-      tail.carriesSync = isSmall && (content.isSizeReportable() || mtimeForOsd(tail).isPresent());
+      tail.carriesSync = isSmall && !precedesMrcSync(tail, level);
     } else if (tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES) {
       tail.carriesSync = true;
       content.syncAttached();
     }
+  }
+
+  private boolean precedesMrcSync(Extent tail, FlushDurabilityLevel level) {
+    long size = content.sizeBytes();
+    if (mtimeForOsd(tail).isPresent() && (tail.end() == size || content.isMarkedUpTo(size))) {
+      return false;
+    }
+    return !content.isSizeReportable()
+        || (level != FlushDurabilityLevel.DATASYNC && content.mtimeForOsd().isPresent());
   }
 
   /**

@@ -25,7 +25,7 @@ public record FileAppender(
   /** Replaces the number of the append, an int, in the note of a buffered one. */
   private static final long BUFFERED = Long.MIN_VALUE;
 
-  /** Like {@link #BUFFERED}, until the data is in the journal. Nothing has been sent by then. */
+  /** Like {@link #BUFFERED}, until the data is in the journal. Its note has the truncate epoch. */
   private static final long CLAIMED = BUFFERED + 1;
 
   /** Appends after this client's earlier appends, and returns the offset of the data. */
@@ -73,7 +73,7 @@ public record FileAppender(
       return false;
     }
 
-    memo.note(new Note(0, CLAIMED, offset, 0));
+    memo.note(new Note(0, CLAIMED, offset, open.content().target().epoch()));
     return true;
   }
 
@@ -100,7 +100,8 @@ public record FileAppender(
    */
   private CompletionStage<Result<Long>> resume(Note note) {
     long offset = note.c();
-    if (note.b() == CLAIMED && open.appender().recoveredEnd() < offset + source.byteSize()) {
+    if (note.b() == CLAIMED
+        && open.appender().recoveredEnd((int) note.d()) < offset + source.byteSize()) {
       return atOsd(Optional.empty());
     }
     noteBuffered(offset);

@@ -170,7 +170,7 @@ public final class FileFlusher {
 
   public CompletionStage<Result<Done>> flush(OpenInode open, FlushDurabilityLevel level) {
     if (level.isDurable()) {
-      open.sender().ifPresent(BufferedWriteSender::attachSync);
+      open.sender().ifPresent(sender -> sender.attachSync(level));
     }
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     Optional<OpenInode.UnsyncedReport> covered =

@@ -158,7 +158,7 @@ public final class OpenInode {
 
   /** Sends the buffered writes as the next fsync would, and waits for them. */
   CompletionStage<Result<Done>> drainBeforeSync() {
-    sender.ifPresent(BufferedWriteSender::attachSync);
+    sender.ifPresent(s -> s.attachSync(FlushDurabilityLevel.FSYNC));
     boolean isAttached = content.takeAttachedSync();
     return afterDrain(
         WriteDrainReason.SYNC,
@@ -203,9 +203,7 @@ public final class OpenInode {
     if (request.kind() == ObjectRequest.Kind.WRITE) {
       long offset = offsetOf(request);
       content.filled(request.truncateEpoch(), offset, offset + request.lengthBytes());
-      if (request.truncateEpoch() == content.truncateEpoch()) {
-        appender().recovered(offset + request.lengthBytes());
-      }
+      appender().recovered(request.truncateEpoch(), offset + request.lengthBytes());
     }
   }
 

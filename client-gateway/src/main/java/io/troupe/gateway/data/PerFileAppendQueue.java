@@ -5,6 +5,8 @@ import static io.troupe.actors.ask.AsyncResultCombinators.failed;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -29,15 +31,15 @@ final class PerFileAppendQueue {
   private boolean inFlight;
   private boolean looping;
   private long endKnownSince;
-  private long recoveredEnd;
+  private final Map<Integer, Long> recoveredEnds = new HashMap<>(0);
 
   /** Records the end offset of a write in a dead process's journal. */
-  void recovered(long end) {
-    recoveredEnd = Math.max(recoveredEnd, end);
+  void recovered(int truncateEpoch, long end) {
+    recoveredEnds.merge(truncateEpoch, end, Math::max);
   }
 
-  long recoveredEnd() {
-    return recoveredEnd;
+  long recoveredEnd(int truncateEpoch) {
+    return recoveredEnds.getOrDefault(truncateEpoch, 0L);
   }
 
   /**

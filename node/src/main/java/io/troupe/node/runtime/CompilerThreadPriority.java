@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets requests run ahead of the JVM's optimizing compiler, which occupies a core during a
- * process's first minute. The JVM's own flag for this would also slow the fast compiler, and warns
- * unless the user is root.
+ * process's first minute. The JVM's own flag for this would also lower the fast compiler's
+ * priority, and warns unless the user is root.
  */
 public final class CompilerThreadPriority {
   private static final Logger LOG = LoggerFactory.getLogger(CompilerThreadPriority.class);
