@@ -18,6 +18,7 @@ import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -33,6 +34,8 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The calls that a file's only user completes locally, and the round trips of the others. */
 final class ExclusiveWriterSimTest {
@@ -415,6 +418,29 @@ final class ExclusiveWriterSimTest {
     killMount(log.sim);
 
     assertThat(request.append(log, line)).isEqualTo(10);
+    log.checkFromOtherMount();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20, 10", "12, 12", "4, 4"})
+  void aResentAppendIsRepeatedOnlyIfATruncateHasCutIt(int size, int offset) throws IOException {
+    NewFile log = newFile(1, false);
+    ScriptedClusterSim sim = log.sim;
+    sim.cluster.setNetwork(SimNetworkLink.Profile.IN_ORDER);
+    log.append(10, WriteMode.BACK);
+    MemorySegment line = log.nextData(10, 5);
+    FirstNoteOnly request = new FirstNoteOnly();
+    request.append(log, line);
+    Attributes seen = sim.call(sim.second, fs -> fs.lookup(ROOT, log.name)).orThrow();
+    assertThat(seen.sizeBytes()).as("the recall has sent the append").isEqualTo(15);
+    sim.first.killFor(Duration.ofSeconds(10));
+    sim.call(sim.second, fs -> fs.truncate(log.inode, size)).orThrow();
+    sim.pass(20);
+
+    assertThat(request.append(log, line)).isEqualTo(offset);
+
+    log.expected = Arrays.copyOf(log.expected, Math.max(size, offset + 5));
+    MemorySegment.ofArray(log.expected).asSlice(offset).copyFrom(line);
     log.checkFromOtherMount();
   }
 
