@@ -285,6 +285,34 @@ final class BufferedWriteSender {
     return buffer.isAllFor(tail.window, MAX_SYNCED_WRITE_BYTES - content.uncommitted().bytes());
   }
 
+  /**
+   * Whether one unsent write that carries its sync has all data of a file that the MRC does not
+   * know.
+   */
+  boolean syncsWholeNewFile() {
+    return earlySizeBytes == 0
+        && buffer
+            .tail()
+            .filter(e -> e.carriesSync && !e.followsUnsynced && e.isUnpublished)
+            .filter(e -> e.sizeBeforeBytes == 0 && e.offset == 0 && e.end() == content.sizeBytes())
+            .isPresent();
+  }
+
+  /**
+   * Lets the file's create overtake the write of {@link #syncsWholeNewFile}. Other clients may then
+   * find the file, so the write needs the lease.
+   */
+  void releaseCreate() {
+    Extent tail = buffer.tail().orElseThrow();
+    markPublished(tail);
+    tail.precedesMark = true;
+  }
+
+  private static void markPublished(Extent extent) {
+    extent.isUnpublished = false;
+    extent.copy.entry().setState(WriteJournalEntry.State.BUFFERED);
+  }
+
   private boolean precedesMrcSync(Extent tail, FlushDurabilityLevel level) {
     long size = content.sizeBytes();
     boolean hasMark = content.mtimeForOsd().isPresent();
@@ -302,6 +330,9 @@ final class BufferedWriteSender {
   }
 
   private Optional<FileTime> mtimeForOsd(Extent extent) {
+    if (extent.precedesMark) {
+      return Optional.of(extent.copy.entry().mtime());
+    }
     return mayCarryMtime(extent) ? content.mtimeForOsd() : Optional.empty();
   }
 
@@ -606,8 +637,7 @@ final class BufferedWriteSender {
           return false;
         }
         // only the MRC knows whether the file was truncated, migrated or deleted
-        extent.isUnpublished = false;
-        extent.copy.entry().setState(WriteJournalEntry.State.BUFFERED);
+        markPublished(extent);
         isSuspended = true;
         failed(false, failure.detail());
       }

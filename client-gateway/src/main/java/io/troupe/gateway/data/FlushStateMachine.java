@@ -255,7 +255,7 @@ final class FlushStateMachine {
     }
   }
 
-  private Optional<DirtyFileSizeFlag.Lease> lease() {
+  Optional<DirtyFileSizeFlag.Lease> lease() {
     return state
         .heldForSizeMark()
         .map(held -> new DirtyFileSizeFlag.Lease(state.soleWriterSince(), state.changes(), held));
