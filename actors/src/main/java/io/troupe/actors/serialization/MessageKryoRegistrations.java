@@ -542,7 +542,6 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         LayoutFence.class,
         ReplicaCommand.Fence.class,
         PartSplit.class,
-        BufferedMetadataChange.AddXattr.class,
-        BufferedMetadataChange.SetSizeMark.class);
+        BufferedMetadataChange.AddXattr.class);
   }
 }

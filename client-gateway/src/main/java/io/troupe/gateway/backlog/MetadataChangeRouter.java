@@ -357,26 +357,14 @@ public record MetadataChangeRouter(
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges,
-      Optional<Long> gaplessFrom,
-      Optional<FileTime> removesMark) {
+      Optional<Long> gaplessFrom) {
     return changeInode(
         inode,
         MetadataWriteBack.Kind.REPORT,
         IdempotencyRecord.NONE,
-        (f, places) ->
-            f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom, removesMark),
+        (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom),
         r ->
             new VolumeCommand.ReportSize(
-                inode,
-                epoch,
-                sizeBytes,
-                mtime,
-                clearPrivileges,
-                r,
-                false,
-                Optional.empty(),
-                removesMark,
-                0,
-                gaplessFrom));
+                inode, epoch, sizeBytes, mtime, clearPrivileges, r, false, gaplessFrom));
   }
 }

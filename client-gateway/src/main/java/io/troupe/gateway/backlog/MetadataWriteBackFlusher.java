@@ -175,11 +175,6 @@ final class MetadataWriteBackFlusher {
     return backlog.isUnsent(inode);
   }
 
-  /** See {@link MetadataWriteBackQueue#maySendCreateEarly}. */
-  boolean maySendCreateEarly(long inode) {
-    return isAccepting() && waiters.isEmpty() && backlog.maySendCreateEarly(inode);
-  }
-
   Set<Long> uncountedOpens() {
     return backlog.uncountedOpens();
   }

@@ -90,13 +90,6 @@ final class DirtyFileSizeFlag {
     }
   }
 
-  /** The MRC has committed the mark with the file's create. An OSD may have answered first. */
-  void wasSetWithCreate(Lease lease) {
-    if (isWanted) {
-      confirmed = Optional.of(lease);
-    }
-  }
-
   /** The MRC has committed a report that removed a mark. */
   void wasRemoved(FileTime removed) {
     exists &= isWanted || !removed.equals(id);

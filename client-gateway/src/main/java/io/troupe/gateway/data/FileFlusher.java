@@ -1,6 +1,5 @@
 package io.troupe.gateway.data;
 
-import static io.troupe.actors.ask.AsyncResultCombinators.both;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
@@ -11,7 +10,6 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
@@ -173,50 +171,7 @@ public final class FileFlusher {
   public CompletionStage<Result<Done>> flush(OpenInode open, FlushDurabilityLevel level) {
     if (level.isDurable()) {
       open.sender().ifPresent(sender -> sender.attachSync(level));
-      if (tryMarkNewFile(open)) {
-        return then(runExclusively(open, () -> syncNewFile(open)), _ -> queueFlush(open, level));
-      }
     }
-    return queueFlush(open, level);
-  }
-
-  private boolean tryMarkNewFile(OpenInode open) {
-    if (backlogs.isEmpty()
-        || !open.flushes().isIdle()
-        || open.sender().filter(BufferedWriteSender::syncsWholeNewFile).isEmpty()) {
-      return false;
-    }
-    Optional<FileTime> id =
-        open.flushes()
-            .lease()
-            .filter(lease -> lease.soleWriterSince() != 0)
-            .map(lease -> lease.attributes().mtime());
-    return id.isPresent()
-        && backlogs.get().tryQueueSizeMark(open.file().inode(), id.get())
-        && open.content().mark().set(id.get()).isPresent();
-  }
-
-  /**
-   * Syncs the name and the data of a new file in parallel. The MRC stores a size mark instead of
-   * the size, so a crash leaves no size without data. The flush that follows sends nothing if the
-   * mark is still valid.
-   */
-  private CompletionStage<Result<Done>> syncNewFile(OpenInode open) {
-    Optional<DirtyFileSizeFlag.Lease> lease = open.flushes().lease();
-    open.sender().orElseThrow().releaseCreate();
-    CompletionStage<Result<Done>> named =
-        map(
-            backlogs.orElseThrow().commit(open.file().inode()),
-            isStored -> {
-              lease
-                  .filter(l -> isStored && l.soleWriterSince() != 0)
-                  .ifPresent(open.content().mark()::wasSetWithCreate);
-              return Done.DONE;
-            });
-    return both(named, open.drain(WriteDrainReason.SYNC));
-  }
-
-  private CompletionStage<Result<Done>> queueFlush(OpenInode open, FlushDurabilityLevel level) {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     Optional<OpenInode.UnsyncedReport> covered =
         open.unsyncedReport().filter(r -> level.isDurable());
@@ -437,10 +392,7 @@ public final class FileFlusher {
 
   private CompletionStage<Result<Attributes>> sendReport(
       FileId file, FileWriteState.SizeReport sizeReport, boolean durable, boolean answersRecall) {
-    if (!durable
-        && !answersRecall
-        && (sizeReport.removesMark().isEmpty()
-            || backlogs.filter(MetadataWriteBack::defersSizeMarks).isPresent())) {
+    if (!durable && !answersRecall && sizeReport.removesMark().isEmpty()) {
       return new MetadataChangeRouter(file.volume(), mrc, backlogs)
           .reportSize(
               file.inode(),
@@ -448,8 +400,7 @@ public final class FileFlusher {
               sizeReport.sizeBytes(),
               sizeReport.mtime(),
               sizeReport.clearPrivileges(),
-              gaplessFrom(sizeReport),
-              sizeReport.removesMark());
+              gaplessFrom(sizeReport));
     }
     if (!durable
         || backlogs.isEmpty()

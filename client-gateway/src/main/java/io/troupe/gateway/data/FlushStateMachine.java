@@ -255,7 +255,7 @@ final class FlushStateMachine {
     }
   }
 
-  Optional<DirtyFileSizeFlag.Lease> lease() {
+  private Optional<DirtyFileSizeFlag.Lease> lease() {
     return state
         .heldForSizeMark()
         .map(held -> new DirtyFileSizeFlag.Lease(state.soleWriterSince(), state.changes(), held));

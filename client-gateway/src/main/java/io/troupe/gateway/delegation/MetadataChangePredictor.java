@@ -372,8 +372,7 @@ public final class MetadataChangePredictor {
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges,
-      Optional<Long> gaplessFrom,
-      Optional<FileTime> removesMark) {
+      Optional<Long> gaplessFrom) {
     return ifClaimed(inode)
         .filter(a -> a.isRegular() && a.truncateEpoch() == epoch)
         .map(a -> clearPrivileges ? AttributeUpdateRules.withoutPrivileges(a) : a)
@@ -381,28 +380,10 @@ public final class MetadataChangePredictor {
             a ->
                 new PredictedMetadataChange(
                     new BufferedMetadataChange.ReportSize(
-                        now,
-                        inode,
-                        epoch,
-                        sizeBytes,
-                        mtime,
-                        clearPrivileges,
-                        gaplessFrom,
-                        removesMark),
+                        now, inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom),
                     List.of(
                         AttributeUpdateRules.afterSizeReport(
                             a, sizeBytes, Optional.of(mtime), now)),
-                    List.of(),
-                    Optional.empty()));
-  }
-
-  public Optional<PredictedMetadataChange> setSizeMark(long inode, FileTime id) {
-    return ifClaimed(inode)
-        .map(
-            a ->
-                new PredictedMetadataChange(
-                    new BufferedMetadataChange.SetSizeMark(now, inode, id),
-                    List.of(a),
                     List.of(),
                     Optional.empty()));
   }

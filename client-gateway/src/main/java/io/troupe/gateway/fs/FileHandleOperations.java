@@ -123,14 +123,9 @@ record FileHandleOperations(
       MemorySegment source,
       WriteMode mode,
       Supplier<CompletionStage<Result<T>>> write) {
-    long bytes = source.byteSize();
-    if (mode != WriteMode.BEFORE_SYNC) {
-      return content.growth().timed(open, bytes, write);
-    }
-    // A write that carries its sync waits for a disk, which striping would not speed up.
-    return DataWriteBack.mayCarrySync(bytes)
+    return mode == WriteMode.BEFORE_SYNC
         ? writeBack.beforeSync(open, write)
-        : content.growth().timed(open, bytes, () -> writeBack.beforeSync(open, write));
+        : content.growth().timed(open, source.byteSize(), write);
   }
 
   /**

@@ -18,10 +18,6 @@ final class SyscallMounter implements Mounter {
 
   private static final int UMOUNT_NOFOLLOW = 8;
 
-  SyscallMounter() {
-    UnmountThread.start();
-  }
-
   @Override
   public FuseDeviceChannel mount(Path directory, MountOptions options) throws IOException {
     long flags = MountFlag.flags(options.restrictions());
@@ -75,7 +71,8 @@ final class SyscallMounter implements Mounter {
   @Override
   public void unmount(Path directory, boolean detach) throws IOException {
     int r =
-        UnmountThread.unmount(directory, UMOUNT_NOFOLLOW | (detach ? MountSyscalls.MNT_DETACH : 0));
+        MountSyscalls.unmount(
+            directory.toString(), UMOUNT_NOFOLLOW | (detach ? MountSyscalls.MNT_DETACH : 0));
     switch (-r) {
       // EINVAL: nothing is mounted there any more.
       case 0, EINVAL -> {}

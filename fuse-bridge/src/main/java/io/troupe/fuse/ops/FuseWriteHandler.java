@@ -15,6 +15,9 @@ import java.util.function.Supplier;
 
 /** WRITE: writes directly from the request buffer. */
 final class FuseWriteHandler implements FuseOpcodeHandler {
+  /** A larger write cannot carry its sync. */
+  private static final int MAX_SMALL_WRITE_BYTES = 64 << 10;
+
   private final FuseSession session;
   private final DirectIoWriteSideEffects direct;
 
@@ -86,12 +89,12 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
   }
 
   private static WriteMode modeOf(FuseRequest r) {
-    if (FuseWriteRequest.syncsData(r.memory(), r.body())) {
+    boolean isDirect = FuseWriteRequest.hasDirectFlag(r.memory(), r.body());
+    if (FuseWriteRequest.syncsData(r.memory(), r.body())
+        && (!isDirect || FuseWriteRequest.size(r.memory(), r.body()) <= MAX_SMALL_WRITE_BYTES)) {
       return WriteMode.BEFORE_SYNC;
     }
-    return FuseWriteRequest.hasDirectFlag(r.memory(), r.body())
-        ? WriteMode.THROUGH
-        : WriteMode.BACK;
+    return isDirect ? WriteMode.THROUGH : WriteMode.BACK;
   }
 
   private static boolean clearsSetGid(FuseRequest r, Attributes a) {

@@ -70,7 +70,6 @@ record WriteBackConflictCheck(
               : NONE;
       case BufferedMetadataChange.Make _,
           BufferedMetadataChange.Link _,
-          BufferedMetadataChange.SetSizeMark _,
           BufferedMetadataChange.ReportSize _ ->
           NONE;
     };

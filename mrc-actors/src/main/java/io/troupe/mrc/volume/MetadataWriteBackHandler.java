@@ -168,20 +168,8 @@ final class MetadataWriteBackHandler {
                                           hasClosed)));
                 })
             .by(new ChangeRecallPolicy(c.holder(), ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
-            .grantingExclusive(taken -> List.copyOf(created))
-            .whenEnded(() -> followSizeMarks(c));
+            .grantingExclusive(taken -> List.copyOf(created));
     return rules.contains(DelegationSafetyRule.SYNC_BATCHES) ? replay.synced() : replay;
-  }
-
-  private void followSizeMarks(VolumeCommand.HandOver batch) {
-    for (BufferedMetadataChange change : batch.changes()) {
-      if (change instanceof BufferedMetadataChange.SetSizeMark c) {
-        delegationHandler.sizes().changed(c.inode());
-      } else if (change instanceof BufferedMetadataChange.ReportSize c
-          && c.removesMark().isPresent()) {
-        delegationHandler.sizes().changed(c.inode());
-      }
-    }
   }
 
   /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -40,8 +39,6 @@ public final class CompilerThreadPriority {
   private static final int PRIO_PROCESS = 0;
   private static final int SCHED_BATCH = 3;
 
-  private record NativeThread(int id, String name) {}
-
   private CompilerThreadPriority() {}
 
   /** Lowers the priority in the background, if {@code bin/troupe} has asked for it. */
@@ -67,20 +64,19 @@ public final class CompilerThreadPriority {
 
   private static void lowerAll() {
     try {
-      List<NativeThread> compilers = compilerThreads();
-      disableWakeUpPreemption(compilers);
+      threadsNamed("C[12] Compiler.*").forEach(CompilerThreadPriority::disableWakeUpPreemption);
       compileCipher();
-      lower(compilers.stream().filter(thread -> thread.name().startsWith("C2")).toList());
+      threadsNamed("C2 Compiler.*").forEach(CompilerThreadPriority::lower);
     } catch (IOException | GeneralSecurityException e) {
       LOG.debug("event=compiler-priority-unchanged", e);
     }
   }
 
-  private static List<NativeThread> compilerThreads() throws IOException {
+  private static List<Integer> threadsNamed(String pattern) throws IOException {
     try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
       return threads
-          .map(t -> new NativeThread(Integer.parseInt(String.valueOf(t.getFileName())), nameOf(t)))
-          .filter(thread -> thread.name().matches("C[12] Compiler.*"))
+          .filter(thread -> nameOf(thread).matches(pattern))
+          .map(thread -> Integer.valueOf(String.valueOf(thread.getFileName())))
           .toList();
     }
   }
@@ -94,28 +90,23 @@ public final class CompilerThreadPriority {
   }
 
   /** A request that queues a method for compilation would otherwise lose its processor to it. */
-  private static void disableWakeUpPreemption(List<NativeThread> threads) {
+  private static void disableWakeUpPreemption(int thread) {
     MethodHandle set =
         link("sched_setscheduler", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment priority = arena.allocateFrom(JAVA_INT, 0);
-      for (NativeThread thread : threads) {
-        int unused = (int) set.invokeExact(thread.id(), SCHED_BATCH, priority);
-      }
+      int unused = (int) set.invokeExact(thread, SCHED_BATCH, arena.allocateFrom(JAVA_INT, 0));
     } catch (Throwable e) {
       throw new IllegalStateException("sched_setscheduler", e);
     }
   }
 
-  private static void lower(List<NativeThread> threads) {
+  private static void lower(int thread) {
     MethodHandle get = link("getpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
     MethodHandle set =
         link("setpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
     try {
       int callersNice = (int) get.invokeExact(PRIO_PROCESS, 0);
-      for (NativeThread thread : threads) {
-        int unused = (int) set.invokeExact(PRIO_PROCESS, thread.id(), callersNice + NICE_INCREMENT);
-      }
+      int unused = (int) set.invokeExact(PRIO_PROCESS, thread, callersNice + NICE_INCREMENT);
     } catch (Throwable e) {
       throw new IllegalStateException("setpriority", e);
     }
