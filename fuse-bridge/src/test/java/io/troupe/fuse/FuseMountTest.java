@@ -12,8 +12,10 @@ import io.troupe.fuse.memory.MemoryMountLauncher;
 import io.troupe.fuse.mount.BlockDeviceMount;
 import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountPointValidator;
+import io.troupe.fuse.mount.Mounter;
 import io.troupe.fuse.mount.ProcMountInfo;
 import io.troupe.fuse.mount.UnmountFlush;
+import io.troupe.fuse.mount.UnmountHelperRegistration;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.VolumeStatistics;
 import io.troupe.testkit.RequiresTestPrerequisite;
@@ -204,6 +206,45 @@ class FuseMountTest {
     } finally {
       synced.complete(Result.ok(Done.DONE));
     }
+  }
+
+  /** Kills nothing, because a failure would then leave a process that blocks every sync(2). */
+  @Test
+  void aThreadThatWaitsInUmountDoesNotKeepTheConnectionOpen() throws Exception {
+    CompletableFuture<Void> asked = new CompletableFuture<>();
+    CompletableFuture<Result<Done>> synced = new CompletableFuture<>();
+    try (FuseMount mount = FuseMount.mount(syncing(asked, synced), directory, settings(""))) {
+      assumeTrue(isOnBlockDevice(), "needs Linux 6.18 and a loop device");
+      Files.writeString(directory.resolve("a"), "x");
+      UnmountHelperRegistration.remove(mount.directory());
+
+      Future<Boolean> unmount =
+          executor.submit(
+              () -> {
+                Mounter.ofThisUser().unmount(mount.directory(), false);
+                return true;
+              });
+
+      try {
+        asked.get(20, TimeUnit.SECONDS);
+        TestConditionPoller.holds(
+            "a thread waits", Duration.ofSeconds(20), () -> !descriptorsInUmount().isBlank());
+        assertThat(descriptorsInUmount()).doesNotContain("/dev/fuse");
+      } finally {
+        synced.complete(Result.ok(Done.DONE));
+      }
+      assertThat(unmount.get(20, TimeUnit.SECONDS)).isTrue();
+    } finally {
+      synced.complete(Result.ok(Done.DONE));
+    }
+  }
+
+  /** Lists the descriptors of this process's threads that are blocked in umount2(2). */
+  private static String descriptorsInUmount() {
+    int umount2 = "amd64".equals(System.getProperty("os.arch")) ? 166 : 39;
+    return ShellCommandRunner.run(
+        Path.of("/proc/" + ProcessHandle.current().pid() + "/task"),
+        "for t in *; do if grep -qs '^" + umount2 + " ' $t/syscall; then ls -l $t/fd; fi; done");
   }
 
   /** The caller holds the superblock's lock, for which the unmount would wait. */

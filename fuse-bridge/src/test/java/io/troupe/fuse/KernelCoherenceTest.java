@@ -191,12 +191,10 @@ final class KernelCoherenceTest {
   }
 
   @Test
-  void onlyASmallDirectSynchronousWriteCarriesItsSync() {
-    ShellCommandRunner.run(root, "dd if=/dev/zero of=f bs=4k count=1 oflag=direct,dsync");
-    assertThat(calls.calls("writeBeforeSync")).isOne();
+  void directSynchronousWritesMayCarryTheirSyncs() {
+    ShellCommandRunner.run(root, "dd if=/dev/zero of=f bs=4k count=2 oflag=direct,dsync");
 
-    ShellCommandRunner.run(root, "dd if=/dev/zero of=f bs=96k count=1 oflag=direct,dsync");
-    assertThat(calls.calls("writeBeforeSync")).isOne();
+    assertThat(calls.calls("writeBeforeSync")).isEqualTo(2);
     assertThat(calls.calls("fdatasync")).isEqualTo(2);
   }
 

@@ -268,7 +268,8 @@ final class MetadataOperationMeter {
       case BufferedMetadataChange.Rename _ -> FileSystemOperationKind.RENAME;
       case BufferedMetadataChange.AddXattr _ -> FileSystemOperationKind.SETXATTR;
       case BufferedMetadataChange.SetAttributes _ -> FileSystemOperationKind.SETATTR;
-      case BufferedMetadataChange.ReportSize _ -> FileSystemOperationKind.UPDATE_SIZE;
+      case BufferedMetadataChange.SetSizeMark _, BufferedMetadataChange.ReportSize _ ->
+          FileSystemOperationKind.UPDATE_SIZE;
     };
   }
 }

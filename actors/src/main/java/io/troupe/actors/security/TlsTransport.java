@@ -37,6 +37,9 @@ final class TlsTransport implements ByteStreamTransport {
   private final ByteBuffer inbound = ByteBuffer.allocate(2 * RECORD_BYTES);
   private final ByteBuffer decrypted = ByteBuffer.allocate(RECORD_BYTES);
 
+  /** What the record in {@link #inbound} still lacks; 0 if that is unknown. */
+  private int missingBytes;
+
   TlsTransport(AuthorizingSslEngine engine, ByteSink byteSink) {
     this.engine = engine;
     this.byteSink = byteSink;
@@ -116,7 +119,13 @@ final class TlsTransport implements ByteStreamTransport {
 
   @Override
   public void receive(ByteBuffer received, ByteSink plain) throws IOException {
+    if (received.remaining() < missingBytes) {
+      missingBytes -= received.remaining();
+      inbound.put(received);
+      return;
+    }
     while (received.hasRemaining()) {
+      missingBytes = 0;
       if (ByteBuffers.move(received, inbound) == 0) {
         throw engine.refuse("a TLS record is too long");
       }
@@ -148,7 +157,8 @@ final class TlsTransport implements ByteStreamTransport {
     int length =
         RECORD_HEADER_BYTES
             + Short.toUnsignedInt(inbound.getShort(inbound.position() + RECORD_LENGTH_OFFSET));
-    return inbound.remaining() < length && length <= RECORD_BYTES;
+    missingBytes = length <= RECORD_BYTES ? Math.max(0, length - inbound.remaining()) : 0;
+    return missingBytes > 0;
   }
 
   /** Sends the engine's pending TLS alert, if any, to the peer. */

@@ -542,6 +542,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         LayoutFence.class,
         ReplicaCommand.Fence.class,
         PartSplit.class,
-        BufferedMetadataChange.AddXattr.class);
+        BufferedMetadataChange.AddXattr.class,
+        BufferedMetadataChange.SetSizeMark.class);
   }
 }

@@ -48,6 +48,7 @@ public sealed interface BufferedMetadataChange {
         case SetAttributes c -> "a change of inode " + c.inode();
         case AddXattr c -> "the attribute " + c.name() + " of inode " + c.inode();
         case ReportSize c -> "the size of inode " + c.inode();
+        case SetSizeMark c -> "the size mark of inode " + c.inode();
       };
     }
 
@@ -225,8 +226,29 @@ public sealed interface BufferedMetadataChange {
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges,
-      @AddedInLaterRelease Optional<Long> gaplessFrom)
+      @AddedInLaterRelease Optional<Long> gaplessFrom,
+      @AddedInLaterRelease Optional<FileTime> removesMark)
       implements Mutation {
+    /** Creates a report for a file without a size mark. */
+    public ReportSize(
+        FileTime at,
+        long inode,
+        int truncateEpoch,
+        long sizeBytes,
+        FileTime mtime,
+        boolean clearPrivileges,
+        Optional<Long> gaplessFrom) {
+      this(
+          at,
+          inode,
+          truncateEpoch,
+          sizeBytes,
+          mtime,
+          clearPrivileges,
+          gaplessFrom,
+          Optional.empty());
+    }
+
     @Override
     public OptionalInt uid() {
       return OptionalInt.empty();
@@ -248,6 +270,29 @@ public sealed interface BufferedMetadataChange {
           unanswered.unsafeUpcast(),
           false,
           gaplessFrom);
+    }
+  }
+
+  /**
+   * Gives a new file a size mark, and leaves its attributes unchanged. It needs the rights of a
+   * size report.
+   *
+   * @param id see {@link VolumeCommand.ReportSize#setsMark}
+   */
+  record SetSizeMark(FileTime at, long inode, FileTime id) implements Mutation {
+    @Override
+    public OptionalInt uid() {
+      return OptionalInt.empty();
+    }
+
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(inode);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new ReportSize(at, inode, 0, 0, id, false, Optional.of(0L)).asChange(unanswered);
     }
   }
 

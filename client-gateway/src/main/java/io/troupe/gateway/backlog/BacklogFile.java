@@ -28,8 +28,10 @@ public final class BacklogFile {
 
   private static final long FORMAT = 1;
 
-  /** The same layout, but with extended attributes, which release 0.3 cannot decode. */
-  private static final long FORMAT_WITH_XATTRS = 2;
+  /**
+   * The same layout, but with extended attributes or size marks, which release 0.3 cannot decode.
+   */
+  private static final long EXTENDED_FORMAT = 2;
 
   private static final int BOOT = 8;
   private static final int HOLDER = 16;
@@ -76,7 +78,7 @@ public final class BacklogFile {
   }
 
   boolean hasNewerFormat() {
-    return word(0) > FORMAT_WITH_XATTRS;
+    return word(0) > EXTENDED_FORMAT;
   }
 
   /** Returns false after a reboot, when only parts of the file may have reached the disk. */
@@ -114,8 +116,9 @@ public final class BacklogFile {
       return Optional.empty();
     }
     before.run();
-    if (change instanceof BufferedMetadataChange.AddXattr) {
-      WORD.setRelease(memory, 0L, FORMAT_WITH_XATTRS);
+    if (change instanceof BufferedMetadataChange.AddXattr
+        || change instanceof BufferedMetadataChange.SetSizeMark) {
+      WORD.setRelease(memory, 0L, EXTENDED_FORMAT);
     }
     long at = word(END) % ring.byteSize();
     int first = (int) Math.min(bytes.length, ring.byteSize() - at);

@@ -357,14 +357,26 @@ public record MetadataChangeRouter(
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges,
-      Optional<Long> gaplessFrom) {
+      Optional<Long> gaplessFrom,
+      Optional<FileTime> removesMark) {
     return changeInode(
         inode,
         MetadataWriteBack.Kind.REPORT,
         IdempotencyRecord.NONE,
-        (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom),
+        (f, places) ->
+            f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom, removesMark),
         r ->
             new VolumeCommand.ReportSize(
-                inode, epoch, sizeBytes, mtime, clearPrivileges, r, false, gaplessFrom));
+                inode,
+                epoch,
+                sizeBytes,
+                mtime,
+                clearPrivileges,
+                r,
+                false,
+                Optional.empty(),
+                removesMark,
+                0,
+                gaplessFrom));
   }
 }

@@ -421,22 +421,65 @@ public final class MetadataWriteBack {
             Kind.REPORT,
             IdempotencyRecord.NONE,
             (f, places) ->
-                f.reportSize(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges, gaplessFrom))
+                f.reportSize(
+                    inode,
+                    truncateEpoch,
+                    sizeBytes,
+                    mtime,
+                    clearPrivileges,
+                    gaplessFrom,
+                    Optional.empty()))
         .thenCompose(
             report ->
                 report
-                    .map(r -> syncReport(partition, r.attributes(), refusedBefore))
+                    .map(
+                        r ->
+                            map(
+                                commit(inode, refusedBefore),
+                                isStored -> Optional.of(r.attributes()).filter(_ -> isStored)))
                     .orElseGet(MetadataWriteBack::notReported));
   }
 
-  private CompletionStage<Result<Optional<Attributes>>> syncReport(
-      PartitionId partition, Attributes reported, long refusedBefore) {
+  /** MRCs before release 0.4 neither set nor remove size marks in a batch. */
+  public boolean defersSizeMarks() {
+    return ClusterFeature.SAFE_WRITE_BACK.isEnabled(context.cluster().view());
+  }
+
+  /**
+   * Queues a size mark behind the create of an open file. The caller must call {@link #commit}
+   * before the actor handles another message.
+   *
+   * @return false, with nothing changed, unless both can be sent at once
+   */
+  public boolean tryQueueSizeMark(long inode, FileTime id) {
+    PartitionId partition = PartitionId.ofInode(context.volume(), inode);
+    LocalOperation mark = (f, places) -> f.setSizeMark(inode, id);
+    // The audit log needs the size of a write, which a mark lacks.
+    return defersSizeMarks()
+        && !context.cluster().has(context.volume(), VolumeFeature.AUDIT)
+        && partitions
+            .getOrDefault(partition.number(), Optional.empty())
+            .filter(state -> state.flusher().maySendCreateEarly(inode))
+            .map(
+                state ->
+                    new ChangeRequest(partition, state, Kind.REPORT, IdempotencyRecord.NONE, mark))
+            // A last attempt never waits.
+            .flatMap(request -> attempt(request, 1).toCompletableFuture().resultNow())
+            .isPresent();
+  }
+
+  /**
+   * Sends the queue that has the inode's newest change; completes with whether the MRC has accepted
+   * and synced all of it.
+   */
+  public CompletionStage<Result<Boolean>> commit(long inode) {
+    return commit(inode, refused.batches());
+  }
+
+  private CompletionStage<Result<Boolean>> commit(long inode, long refusedBefore) {
     return map(
-        flushAndSync(partition.number()),
-        isSynced ->
-            isSynced && refused.batches() == refusedBefore
-                ? Optional.of(reported)
-                : Optional.empty());
+        flushAndSync(PartitionId.numberOf(inode)),
+        isSynced -> isSynced && refused.batches() == refusedBefore);
   }
 
   private static CompletionStage<Result<Optional<Attributes>>> notReported() {

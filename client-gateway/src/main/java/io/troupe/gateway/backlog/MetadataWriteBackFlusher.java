@@ -175,6 +175,11 @@ final class MetadataWriteBackFlusher {
     return backlog.isUnsent(inode);
   }
 
+  /** See {@link MetadataWriteBackQueue#maySendCreateEarly}. */
+  boolean maySendCreateEarly(long inode) {
+    return isAccepting() && waiters.isEmpty() && backlog.maySendCreateEarly(inode);
+  }
+
   Set<Long> uncountedOpens() {
     return backlog.uncountedOpens();
   }
@@ -216,7 +221,7 @@ final class MetadataWriteBackFlusher {
       return;
     }
     MetadataWriteBackQueue.Batch batch = next.get();
-    // No client may see a name or a size whose data is only in this mount's journal.
+    // Changes follow their data, except for a create with a size mark: see FileFlusher.syncNewFile.
     var unused =
         context
             .opens()

@@ -197,6 +197,22 @@ final class MetadataWriteBackQueue {
     return open.containsKey(inode) && !sent.contains(inode);
   }
 
+  /**
+   * Whether a batch with the create of an open file and one more change can leave now, without the
+   * file's data. A later change, such as a rename over another file, must follow that data.
+   */
+  boolean maySendCreateEarly(long inode) {
+    if (inFlight.isPresent() || waiting.size() + 1 >= FULL_BATCH || !isUnsent(inode)) {
+      return false;
+    }
+    for (QueuedChange queued : waiting.reversed()) {
+      if (queued.logged().change() instanceof BufferedMetadataChange.Mutation newest) {
+        return newest instanceof BufferedMetadataChange.Make && newest.inode() == inode;
+      }
+    }
+    return false;
+  }
+
   /** Opens a regular file and returns its layout, unless its create has been part of a batch. */
   Optional<ReplicaLocationList> reopenLocally(long inode) {
     for (QueuedChange queued : waiting.reversed()) {

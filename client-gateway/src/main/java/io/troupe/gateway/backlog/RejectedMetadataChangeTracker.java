@@ -89,6 +89,7 @@ public final class RejectedMetadataChangeTracker {
           names.remove(new EntryName(c.parent(), c.name()));
       case BufferedMetadataChange.SetAttributes _,
           BufferedMetadataChange.AddXattr _,
+          BufferedMetadataChange.SetSizeMark _,
           BufferedMetadataChange.ReportSize _ -> {}
     }
   }

@@ -267,34 +267,73 @@ final class BufferedWriteSender {
     tail.followsUnsynced = !buffer.oldest().equals(Optional.of(tail)) || content.hasUnsynced(osd);
     if (tail.followsUnsynced) {
       // The syncs of the MRC and of other OSDs would follow this one instead of overlapping it.
-      boolean isSmall =
-          !content.hasUnsyncedBesides(osd)
-              && content.hasCopiesOfUnsynced(osd)
-              && buffer.isAllFor(
-                  tail.window, MAX_SYNCED_WRITE_BYTES - content.uncommitted().bytes());
-      tail.carriesSync = isSmall && !precedesMrcSync(tail, level);
+      tail.carriesSync =
+          isAllJournaledFor(osd) && fitsOneSyncedWrite(tail) && !precedesMrcSync(tail, level);
     } else if (tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES) {
       tail.carriesSync = true;
       content.syncAttached();
     }
   }
 
+  /** Whether only that OSD has unsynced writes, and the journal has them all. */
+  private boolean isAllJournaledFor(OsdId osd) {
+    return !content.hasUnsyncedBesides(osd) && content.hasCopiesOfUnsynced(osd);
+  }
+
+  /** Whether all buffered writes go to the tail's OSD, and leave it little to sync. */
+  private boolean fitsOneSyncedWrite(Extent tail) {
+    return buffer.isAllFor(tail.window, MAX_SYNCED_WRITE_BYTES - content.uncommitted().bytes());
+  }
+
+  /**
+   * Whether one unsent write that carries its sync has all data of a file that the MRC does not
+   * know.
+   */
+  boolean syncsWholeNewFile() {
+    return earlySizeBytes == 0
+        && buffer
+            .tail()
+            .filter(e -> e.carriesSync && !e.followsUnsynced && e.isUnpublished)
+            .filter(e -> e.sizeBeforeBytes == 0 && e.offset == 0 && e.end() == content.sizeBytes())
+            .isPresent();
+  }
+
+  /**
+   * Lets the file's create overtake the write of {@link #syncsWholeNewFile}. Other clients may then
+   * find the file, so the write needs the lease.
+   */
+  void releaseCreate() {
+    Extent tail = buffer.tail().orElseThrow();
+    markPublished(tail);
+    tail.precedesMark = true;
+  }
+
+  private static void markPublished(Extent extent) {
+    extent.isUnpublished = false;
+    extent.copy.entry().setState(WriteJournalEntry.State.BUFFERED);
+  }
+
   private boolean precedesMrcSync(Extent tail, FlushDurabilityLevel level) {
     long size = content.sizeBytes();
-    if (mtimeForOsd(tail).isPresent() && (tail.end() == size || content.isMarkedUpTo(size))) {
+    boolean hasMark = content.mtimeForOsd().isPresent();
+    if (hasMark && mayCarryMtime(tail) && (tail.end() == size || content.isMarkedUpTo(size))) {
       return false;
     }
-    return !content.isSizeReportable()
-        || (level != FlushDurabilityLevel.DATASYNC && content.mtimeForOsd().isPresent());
+    return !content.isSizeReportable() || (hasMark && level != FlushDurabilityLevel.DATASYNC);
   }
 
   /**
    * With a time, the OSD records the write's end as a size, which must not rest on unsynced writes.
    */
+  private boolean mayCarryMtime(Extent extent) {
+    return !extent.followsUnsynced || content.isMarkedUpTo(extent.offset);
+  }
+
   private Optional<FileTime> mtimeForOsd(Extent extent) {
-    return !extent.followsUnsynced || content.isMarkedUpTo(extent.offset)
-        ? content.mtimeForOsd()
-        : Optional.empty();
+    if (extent.precedesMark) {
+      return Optional.of(extent.copy.entry().mtime());
+    }
+    return mayCarryMtime(extent) ? content.mtimeForOsd() : Optional.empty();
   }
 
   // ---- small files
@@ -598,8 +637,7 @@ final class BufferedWriteSender {
           return false;
         }
         // only the MRC knows whether the file was truncated, migrated or deleted
-        extent.isUnpublished = false;
-        extent.copy.entry().setState(WriteJournalEntry.State.BUFFERED);
+        markPublished(extent);
         isSuspended = true;
         failed(false, failure.detail());
       }

@@ -295,6 +295,11 @@ public final class DataWriteBack {
         () -> measured(open, source, () -> content.write(open, offset, source), _ -> offset));
   }
 
+  /** Whether a write is small enough to share a request with its sync. */
+  public static boolean mayCarrySync(long bytes) {
+    return bytes <= BufferedWriteSender.MAX_SYNCED_WRITE_BYTES;
+  }
+
   /**
    * Runs a write that may be buffered, waits for the OSDs, and lets the write carry a sync. It
    * fails if writes are lost meanwhile, even if another call consumes their error.

@@ -19,7 +19,13 @@ final class DirtyFileSizeFlag {
    * @param soleWriterSince see {@link io.troupe.gateway.delegation.DelegationClient#aloneSince}
    * @param changes see {@link io.troupe.gateway.delegation.DelegationClient#changes}
    */
-  record Lease(long soleWriterSince, long changes, Attributes attributes) {}
+  record Lease(long soleWriterSince, long changes, Attributes attributes) {
+    boolean covers(Lease needed) {
+      return soleWriterSince == needed.soleWriterSince
+          && changes >= needed.changes
+          && attributes.equals(needed.attributes);
+    }
+  }
 
   /** Identifies the newest mark. */
   private FileTime id = FileTime.EPOCH;
@@ -53,7 +59,7 @@ final class DirtyFileSizeFlag {
   }
 
   boolean isValid(Optional<Lease> current) {
-    return isConfirmed() && confirmed.equals(current);
+    return confirmed.isPresent() && current.filter(confirmed.get()::covers).isPresent();
   }
 
   boolean isInUse(Optional<Lease> current) {
@@ -90,7 +96,21 @@ final class DirtyFileSizeFlag {
     }
   }
 
-  /** The MRC has committed a report that removed a mark. */
+  /** The write-back queue has the file's first mark. */
+  void wasQueued(FileTime first) {
+    id = first;
+    exists = true;
+    isWanted = true;
+  }
+
+  /** The MRC has committed the mark with the file's create. An OSD may have answered first. */
+  void wasSetWithCreate(Lease lease) {
+    if (isWanted) {
+      confirmed = Optional.of(lease);
+    }
+  }
+
+  /** The MRC or the write-back queue has accepted a report that removes a mark. */
   void wasRemoved(FileTime removed) {
     exists &= isWanted || !removed.equals(id);
   }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.data;
 
+import static io.troupe.actors.ask.AsyncResultCombinators.both;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
 import static io.troupe.actors.ask.AsyncResultCombinators.ok;
 import static io.troupe.actors.ask.AsyncResultCombinators.then;
@@ -10,6 +11,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
@@ -169,9 +171,57 @@ public final class FileFlusher {
   }
 
   public CompletionStage<Result<Done>> flush(OpenInode open, FlushDurabilityLevel level) {
+    long changes = mrc.changes();
     if (level.isDurable()) {
       open.sender().ifPresent(sender -> sender.attachSync(level));
+      if (tryMarkNewFile(open)) {
+        return then(
+            runExclusively(open, () -> syncNewFile(open)), _ -> queueFlush(open, level, changes));
+      }
     }
+    return queueFlush(open, level, changes);
+  }
+
+  private boolean tryMarkNewFile(OpenInode open) {
+    if (backlogs.isEmpty()
+        || !open.flushes().isIdle()
+        || open.sender().filter(BufferedWriteSender::syncsWholeNewFile).isEmpty()) {
+      return false;
+    }
+    Optional<DirtyFileSizeFlag.Lease> lease = open.flushes().lease();
+    if (lease.isEmpty() || lease.get().soleWriterSince() == 0) {
+      return false;
+    }
+    FileTime id = lease.get().attributes().mtime();
+    boolean isQueued = backlogs.get().tryQueueSizeMark(open.file().inode(), id);
+    if (isQueued) {
+      open.content().mark().wasQueued(id);
+    }
+    return isQueued;
+  }
+
+  /**
+   * Syncs the name and the data of a new file in parallel. The MRC stores a size mark instead of
+   * the size, so a crash leaves no size without data. The flush that follows sends nothing if the
+   * mark is still valid.
+   */
+  private CompletionStage<Result<Done>> syncNewFile(OpenInode open) {
+    Optional<DirtyFileSizeFlag.Lease> lease = open.flushes().lease();
+    open.sender().orElseThrow().releaseCreate();
+    CompletionStage<Result<Done>> named =
+        map(
+            backlogs.orElseThrow().commit(open.file().inode()),
+            isStored -> {
+              lease
+                  .filter(l -> isStored && l.soleWriterSince() != 0)
+                  .ifPresent(open.content().mark()::wasSetWithCreate);
+              return Done.DONE;
+            });
+    return both(named, open.drain(WriteDrainReason.SYNC));
+  }
+
+  private CompletionStage<Result<Done>> queueFlush(
+      OpenInode open, FlushDurabilityLevel level, long changes) {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     Optional<OpenInode.UnsyncedReport> covered =
         open.unsyncedReport().filter(r -> level.isDurable());
@@ -180,7 +230,7 @@ public final class FileFlusher {
           covered.filter(r -> outcome instanceof Result.Ok<Done>).ifPresent(open::reportSynced);
           done.complete(outcome);
         };
-    execute(open, open.flushes().flush(level, complete));
+    execute(open, open.flushes().flush(level, changes, complete));
     return done;
   }
 
@@ -191,6 +241,13 @@ public final class FileFlusher {
     return open.afterDrain(
         WriteDrainReason.SYNC,
         () -> reportIfPresent(open, open.content().reportForPublish(), false));
+  }
+
+  /** Reports the size of a file that has a size mark, which removes the mark. */
+  public CompletionStage<Result<Done>> removeSizeMark(OpenInode open) {
+    FileWriteState content = open.content();
+    return reportIfPresent(
+        open, content.mark().exists() ? content.reportForPublish() : Optional.empty(), false);
   }
 
   /** Publishes the size for a recall. Afterwards no earlier write remains to be reported. */
@@ -392,7 +449,10 @@ public final class FileFlusher {
 
   private CompletionStage<Result<Attributes>> sendReport(
       FileId file, FileWriteState.SizeReport sizeReport, boolean durable, boolean answersRecall) {
-    if (!durable && !answersRecall && sizeReport.removesMark().isEmpty()) {
+    if (!durable
+        && !answersRecall
+        && (sizeReport.removesMark().isEmpty()
+            || backlogs.filter(MetadataWriteBack::defersSizeMarks).isPresent())) {
       return new MetadataChangeRouter(file.volume(), mrc, backlogs)
           .reportSize(
               file.inode(),
@@ -400,7 +460,8 @@ public final class FileFlusher {
               sizeReport.sizeBytes(),
               sizeReport.mtime(),
               sizeReport.clearPrivileges(),
-              gaplessFrom(sizeReport));
+              gaplessFrom(sizeReport),
+              sizeReport.removesMark());
     }
     if (!durable
         || backlogs.isEmpty()

@@ -855,6 +855,10 @@ public final class FileWriteState {
 
   // ---- fsyncs that bypass the MRC
 
+  DirtyFileSizeFlag mark() {
+    return mark;
+  }
+
   boolean hasValidMark(Optional<DirtyFileSizeFlag.Lease> lease) {
     return mark.isValid(lease);
   }

@@ -109,6 +109,9 @@ final class FlushStateMachine {
   /** The state at the last successful durable flush. */
   private SyncPoint lastSync = SyncPoint.NONE;
 
+  /** The namespace changes before the latest fsync call. It need not make later ones durable. */
+  private long changesToSync;
+
   /** The task at the head is running. */
   private final Deque<Task> tasks = new ArrayDeque<>(1);
 
@@ -178,6 +181,15 @@ final class FlushStateMachine {
   }
 
   List<FlushAction> flush(FlushDurabilityLevel level, Consumer<Result<Done>> callback) {
+    return flush(level, state.changes(), callback);
+  }
+
+  /** Flushes for a call that began when {@link Environment#changes} had the given value. */
+  List<FlushAction> flush(
+      FlushDurabilityLevel level, long changes, Consumer<Result<Done>> callback) {
+    if (level.isDurable()) {
+      changesToSync = Math.max(changesToSync, changes);
+    }
     if (tasks.size() > 1 && tasks.getLast() instanceof Task.Flush last && last.covers(level)) {
       last.waiting().add(callback);
       if (!level.isDurable() && last.level() == FlushDurabilityLevel.DATASYNC) {
@@ -239,7 +251,9 @@ final class FlushStateMachine {
     isDraining = level.syncsData() && content.hasBufferedWrites();
     boolean hasAttachedSync = level.isDurable() && content.takeAttachedSync();
     boolean lacksMark =
-        (isDraining || hasAttachedSync) && level.isDurable() && !content.hasValidMark(lease());
+        (isDraining || hasAttachedSync)
+            && level.isDurable()
+            && !content.hasValidMark(leaseAfter(changesToSync));
     reportsAfterDrain = isDraining && !(lacksMark && content.isSizeReportable());
     wantsMark = (hasAttachedSync || !reportsAfterDrain) && lacksMark;
     if (!reportsAfterDrain) {
@@ -255,10 +269,14 @@ final class FlushStateMachine {
     }
   }
 
-  private Optional<DirtyFileSizeFlag.Lease> lease() {
+  Optional<DirtyFileSizeFlag.Lease> lease() {
+    return leaseAfter(state.changes());
+  }
+
+  private Optional<DirtyFileSizeFlag.Lease> leaseAfter(long changes) {
     return state
         .heldForSizeMark()
-        .map(held -> new DirtyFileSizeFlag.Lease(state.soleWriterSince(), state.changes(), held));
+        .map(held -> new DirtyFileSizeFlag.Lease(state.soleWriterSince(), changes, held));
   }
 
   private void markSyncPoint(FlushDurabilityLevel level) {
@@ -296,7 +314,7 @@ final class FlushStateMachine {
 
   private void updateMrc(FlushDurabilityLevel level, List<FlushAction> steps) {
     if ((level == FlushDurabilityLevel.DATASYNC && isSizeDurable())
-        || (level.isDurable() && content.isCoveredByMark(lease()))) {
+        || (level.isDurable() && content.isCoveredByMark(leaseAfter(changesToSync)))) {
       return; // the next periodic report updates the MRC
     }
     if (content.hasReport()) {

@@ -46,6 +46,9 @@ final class WriteBuffer {
     /** Earlier writes may still be missing after that sync. */
     boolean followsUnsynced;
 
+    /** The size mark of the new file is still on its way to the MRC. */
+    boolean precedesMark;
+
     /** A full OSD has refused the write after its file was closed. */
     boolean usesReserve;
 

@@ -14,6 +14,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.actor.AdminRequest;
@@ -311,7 +312,9 @@ public final class DelegationClient implements Delegations {
       cache.applyLocally(change.get());
       leases.orElseThrow().claims(partition).used(context.timer().nanos());
       prefetchSizer.onChangeBuffered();
-      changes++;
+      if (!isAboutSize(change.get().change())) {
+        changes++;
+      }
       return new Deferral.Made(change.get());
     }
     return predictor.unclaimed().isEmpty()
@@ -479,6 +482,11 @@ public final class DelegationClient implements Delegations {
     if (!change.isReport()) {
       changes++;
     }
+  }
+
+  private static boolean isAboutSize(BufferedMetadataChange change) {
+    return change instanceof BufferedMetadataChange.ReportSize
+        || change instanceof BufferedMetadataChange.SetSizeMark;
   }
 
   /** Counts the namespace changes that this client has buffered or completed. */

@@ -372,7 +372,8 @@ public final class MetadataChangePredictor {
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges,
-      Optional<Long> gaplessFrom) {
+      Optional<Long> gaplessFrom,
+      Optional<FileTime> removesMark) {
     return ifClaimed(inode)
         .filter(a -> a.isRegular() && a.truncateEpoch() == epoch)
         .map(a -> clearPrivileges ? AttributeUpdateRules.withoutPrivileges(a) : a)
@@ -380,10 +381,28 @@ public final class MetadataChangePredictor {
             a ->
                 new PredictedMetadataChange(
                     new BufferedMetadataChange.ReportSize(
-                        now, inode, epoch, sizeBytes, mtime, clearPrivileges, gaplessFrom),
+                        now,
+                        inode,
+                        epoch,
+                        sizeBytes,
+                        mtime,
+                        clearPrivileges,
+                        gaplessFrom,
+                        removesMark),
                     List.of(
                         AttributeUpdateRules.afterSizeReport(
                             a, sizeBytes, Optional.of(mtime), now)),
+                    List.of(),
+                    Optional.empty()));
+  }
+
+  public Optional<PredictedMetadataChange> setSizeMark(long inode, FileTime id) {
+    return ifClaimed(inode)
+        .map(
+            a ->
+                new PredictedMetadataChange(
+                    new BufferedMetadataChange.SetSizeMark(now, inode, id),
+                    List.of(a),
                     List.of(),
                     Optional.empty()));
   }

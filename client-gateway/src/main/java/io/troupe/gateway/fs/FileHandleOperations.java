@@ -123,9 +123,14 @@ record FileHandleOperations(
       MemorySegment source,
       WriteMode mode,
       Supplier<CompletionStage<Result<T>>> write) {
-    return mode == WriteMode.BEFORE_SYNC
+    long bytes = source.byteSize();
+    if (mode != WriteMode.BEFORE_SYNC) {
+      return content.growth().timed(open, bytes, write);
+    }
+    // A write that carries its sync waits for a disk, which striping would not speed up.
+    return DataWriteBack.mayCarrySync(bytes)
         ? writeBack.beforeSync(open, write)
-        : content.growth().timed(open, source.byteSize(), write);
+        : content.growth().timed(open, bytes, () -> writeBack.beforeSync(open, write));
   }
 
   /**

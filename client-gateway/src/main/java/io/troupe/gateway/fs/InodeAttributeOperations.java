@@ -1,7 +1,10 @@
 package io.troupe.gateway.fs;
 
+import static io.troupe.actors.ask.AsyncResultCombinators.done;
 import static io.troupe.actors.ask.AsyncResultCombinators.map;
+import static io.troupe.actors.ask.AsyncResultCombinators.then;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -69,8 +72,11 @@ record InodeAttributeOperations(
       writeState.onModeSet();
     }
     long writes = writeState.writesDone();
+    // The recovery of a marked file would restore the time of its last write.
+    CompletionStage<Result<Done>> unmarked =
+        change.mtime().isPresent() ? flusher.removeSizeMark(open) : done();
     return map(
-        changes.setAttributes(inode, change, idempotency),
+        then(unmarked, _ -> changes.setAttributes(inode, change, idempotency)),
         a -> {
           if (change.mtime().isPresent()) {
             writeState.onTimesSet(a, writes);

@@ -33,7 +33,7 @@ public final class StagingMountPoint implements AutoCloseable {
           new StagingMountPoint(Files.createTempDirectory("troupe-mount-").toRealPath());
       if (!stage.path.startsWith(target) // the mount would hide it
           && bind(stage.path, stage.path) == 0
-          && MountSyscalls.unmount(stage.path.toString(), MountSyscalls.MNT_DETACH) == 0) {
+          && UnmountThread.unmount(stage.path, MountSyscalls.MNT_DETACH) == 0) {
         return Optional.of(stage);
       }
       stage.close();
@@ -66,7 +66,7 @@ public final class StagingMountPoint implements AutoCloseable {
   /** Removes the staging mount, which ends the connection unless it has been moved. */
   @Override
   public void close() throws IOException {
-    int unused = MountSyscalls.unmount(path.toString(), MountSyscalls.MNT_DETACH);
+    int unused = UnmountThread.unmount(path, MountSyscalls.MNT_DETACH);
     Files.deleteIfExists(path);
   }
 }

@@ -18,6 +18,10 @@ final class SyscallMounter implements Mounter {
 
   private static final int UMOUNT_NOFOLLOW = 8;
 
+  SyscallMounter() {
+    UnmountThread.start();
+  }
+
   @Override
   public FuseDeviceChannel mount(Path directory, MountOptions options) throws IOException {
     long flags = MountFlag.flags(options.restrictions());
@@ -71,8 +75,7 @@ final class SyscallMounter implements Mounter {
   @Override
   public void unmount(Path directory, boolean detach) throws IOException {
     int r =
-        MountSyscalls.unmount(
-            directory.toString(), UMOUNT_NOFOLLOW | (detach ? MountSyscalls.MNT_DETACH : 0));
+        UnmountThread.unmount(directory, UMOUNT_NOFOLLOW | (detach ? MountSyscalls.MNT_DETACH : 0));
     switch (-r) {
       // EINVAL: nothing is mounted there any more.
       case 0, EINVAL -> {}

@@ -15,9 +15,6 @@ import java.util.function.Supplier;
 
 /** WRITE: writes directly from the request buffer. */
 final class FuseWriteHandler implements FuseOpcodeHandler {
-  /** A larger write cannot carry its sync. */
-  private static final int MAX_SMALL_WRITE_BYTES = 64 << 10;
-
   private final FuseSession session;
   private final DirectIoWriteSideEffects direct;
 
@@ -89,12 +86,12 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
   }
 
   private static WriteMode modeOf(FuseRequest r) {
-    boolean isDirect = FuseWriteRequest.hasDirectFlag(r.memory(), r.body());
-    if (FuseWriteRequest.syncsData(r.memory(), r.body())
-        && (!isDirect || FuseWriteRequest.size(r.memory(), r.body()) <= MAX_SMALL_WRITE_BYTES)) {
+    if (FuseWriteRequest.syncsData(r.memory(), r.body())) {
       return WriteMode.BEFORE_SYNC;
     }
-    return isDirect ? WriteMode.THROUGH : WriteMode.BACK;
+    return FuseWriteRequest.hasDirectFlag(r.memory(), r.body())
+        ? WriteMode.THROUGH
+        : WriteMode.BACK;
   }
 
   private static boolean clearsSetGid(FuseRequest r, Attributes a) {

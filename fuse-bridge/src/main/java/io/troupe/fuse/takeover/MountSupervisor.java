@@ -302,7 +302,7 @@ public final class MountSupervisor implements AutoCloseable {
 
   /**
    * Makes the mount end with this process. The shell stays to abort the connection, in case this
-   * process is killed while one of its threads waits for the mount in umount(2).
+   * process is killed while one of its threads waits in a notification to the kernel.
    */
   public synchronized void cancelTakeover() {
     if (!isStopping) {

@@ -253,6 +253,7 @@ final class WriteBackBatchReplay {
               BufferedMetadataChange.RemoveDirectory _,
               BufferedMetadataChange.SetAttributes _,
               BufferedMetadataChange.AddXattr _,
+              BufferedMetadataChange.SetSizeMark _,
               BufferedMetadataChange.ReportSize _ ->
               false;
         };

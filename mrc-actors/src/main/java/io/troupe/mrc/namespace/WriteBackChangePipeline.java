@@ -13,6 +13,7 @@ import io.troupe.actors.permission.UserIdTranslator;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.DirtyFileSizeRecords.Mark;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
@@ -32,6 +33,7 @@ final class WriteBackChangePipeline {
   private final NamespaceWriter writer;
   private final LostAndFound lostAndFound;
   private final FileTime now;
+  private final long holder;
   private final ActorRef<?> unanswered;
   private final Optional<String> auditedClient;
   private final Optional<WriteBackBatchAuthorizer> authorizer;
@@ -55,6 +57,7 @@ final class WriteBackChangePipeline {
     this.writer = writer;
     this.lostAndFound = lostAndFound;
     this.now = now;
+    this.holder = batch.holder();
     this.unanswered = batch.session();
     this.auditedClient = auditedClient;
     this.authorizer =
@@ -114,11 +117,29 @@ final class WriteBackChangePipeline {
     if (!(allowed instanceof Result.Ok<VolumeCommand.Change>(VolumeCommand.Change change))) {
       return new Step(requested, allowed);
     }
+    if (deferred instanceof BufferedMetadataChange.SetSizeMark c) {
+      return new Step(change, setSizeMark(c));
+    }
     Result<?> result = writer.apply(change, new ChangeOrigin.Buffered(deferred, quota));
     if (result instanceof Result.Ok<?>) {
       authorizer.ifPresent(a -> a.applied(deferred));
+      if (deferred instanceof BufferedMetadataChange.ReportSize c) {
+        c.removesMark().ifPresent(id -> writer.removeSizeMark(new Mark(c.inode(), holder, id)));
+      }
     }
     return new Step(change, result);
+  }
+
+  private Result<Done> setSizeMark(BufferedMetadataChange.SetSizeMark c) {
+    if (!tree.isLocal(c.inode())
+        || tree.inode(c.inode()).filter(r -> r.attributes().isRegular()).isEmpty()) {
+      return Result.failed(Errno.ENOENT);
+    }
+    if (writer.sizeMark(c.inode()).isPresent()) {
+      return Result.failed(Errno.ESTALE, "the file already has a size mark");
+    }
+    writer.setSizeMark(new Mark(c.inode(), holder, c.id()));
+    return NamespaceReader.done();
   }
 
   /** Refuses a change without attempting it. Only an authorized client learns the reason. */

@@ -70,6 +70,7 @@ record WriteBackConflictCheck(
               : NONE;
       case BufferedMetadataChange.Make _,
           BufferedMetadataChange.Link _,
+          BufferedMetadataChange.SetSizeMark _,
           BufferedMetadataChange.ReportSize _ ->
           NONE;
     };

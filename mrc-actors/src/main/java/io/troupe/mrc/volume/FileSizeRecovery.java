@@ -217,9 +217,11 @@ final class FileSizeRecovery {
     int objectSizeBytes = file.xlocs().orElseThrow().first().striping().objectSizeBytes();
     long sizeBytes = PackedFileOffsetCodec.offset(end.position(), objectSizeBytes);
     Optional<FileTime> mtime = n.mtimeOfWrite(inode, end.mtime());
-    // A writer leaves no gap under its mark. One of release 0.3 may, but its files have no gapless
-    // start.
-    Optional<Long> gaplessFrom = Optional.of(file.gaplessBytes()).filter(bytes -> bytes > 0);
+    // A writer leaves no gap under its mark. One of release 0.3 may, but it marks no new file, and
+    // its files have no gapless start.
+    boolean isNew = file.attributes().sizeBytes() == 0 && end.truncateEpoch() == 0;
+    Optional<Long> gaplessFrom =
+        Optional.of(file.gaplessBytes()).filter(bytes -> bytes > 0 || isNew);
     return n.sizes().reportSize(inode, end.truncateEpoch(), sizeBytes, mtime, false, gaplessFrom)
         instanceof Result.Ok<?>;
   }

@@ -146,6 +146,8 @@ final class MetadataWriteBackHandler {
                     partitionOpenFileTracker.backlogCommitted(
                         c, attempt.map(RequestAttemptContext::operation), created);
                     filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
+                    // A refused duplicate could show a mark before its writer has the delegation.
+                    followSizeMarks(c);
                   }
                   c.replyTo()
                       .tell(
@@ -170,6 +172,17 @@ final class MetadataWriteBackHandler {
             .by(new ChangeRecallPolicy(c.holder(), ChangeRecallPolicy.RecallWaitPolicy.FOR_NONE))
             .grantingExclusive(taken -> List.copyOf(created));
     return rules.contains(DelegationSafetyRule.SYNC_BATCHES) ? replay.synced() : replay;
+  }
+
+  private void followSizeMarks(VolumeCommand.HandOver batch) {
+    for (BufferedMetadataChange change : batch.changes()) {
+      if (change instanceof BufferedMetadataChange.SetSizeMark c) {
+        delegationHandler.sizes().changed(c.inode());
+      } else if (change instanceof BufferedMetadataChange.ReportSize c
+          && c.removesMark().isPresent()) {
+        delegationHandler.sizes().changed(c.inode());
+      }
+    }
   }
 
   /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -39,6 +40,8 @@ public final class CompilerThreadPriority {
   private static final int PRIO_PROCESS = 0;
   private static final int SCHED_BATCH = 3;
 
+  private record NativeThread(int id, String name) {}
+
   private CompilerThreadPriority() {}
 
   /** Lowers the priority in the background, if {@code bin/troupe} has asked for it. */
@@ -64,19 +67,20 @@ public final class CompilerThreadPriority {
 
   private static void lowerAll() {
     try {
-      threadsNamed("C[12] Compiler.*").forEach(CompilerThreadPriority::disableWakeUpPreemption);
+      List<NativeThread> compilers = compilerThreads();
+      disableWakeUpPreemption(compilers);
       compileCipher();
-      threadsNamed("C2 Compiler.*").forEach(CompilerThreadPriority::lower);
+      lower(compilers.stream().filter(thread -> thread.name().startsWith("C2")).toList());
     } catch (IOException | GeneralSecurityException e) {
       LOG.debug("event=compiler-priority-unchanged", e);
     }
   }
 
-  private static List<Integer> threadsNamed(String pattern) throws IOException {
+  private static List<NativeThread> compilerThreads() throws IOException {
     try (Stream<Path> threads = Files.list(Path.of("/proc/self/task"))) {
       return threads
-          .filter(thread -> nameOf(thread).matches(pattern))
-          .map(thread -> Integer.valueOf(String.valueOf(thread.getFileName())))
+          .map(t -> new NativeThread(Integer.parseInt(String.valueOf(t.getFileName())), nameOf(t)))
+          .filter(thread -> thread.name().matches("C[12] Compiler.*"))
           .toList();
     }
   }
@@ -90,23 +94,28 @@ public final class CompilerThreadPriority {
   }
 
   /** A request that queues a method for compilation would otherwise lose its processor to it. */
-  private static void disableWakeUpPreemption(int thread) {
+  private static void disableWakeUpPreemption(List<NativeThread> threads) {
     MethodHandle set =
         link("sched_setscheduler", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
     try (Arena arena = Arena.ofConfined()) {
-      int unused = (int) set.invokeExact(thread, SCHED_BATCH, arena.allocateFrom(JAVA_INT, 0));
+      MemorySegment priority = arena.allocateFrom(JAVA_INT, 0);
+      for (NativeThread thread : threads) {
+        int unused = (int) set.invokeExact(thread.id(), SCHED_BATCH, priority);
+      }
     } catch (Throwable e) {
       throw new IllegalStateException("sched_setscheduler", e);
     }
   }
 
-  private static void lower(int thread) {
+  private static void lower(List<NativeThread> threads) {
     MethodHandle get = link("getpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
     MethodHandle set =
         link("setpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
     try {
       int callersNice = (int) get.invokeExact(PRIO_PROCESS, 0);
-      int unused = (int) set.invokeExact(PRIO_PROCESS, thread, callersNice + NICE_INCREMENT);
+      for (NativeThread thread : threads) {
+        int unused = (int) set.invokeExact(PRIO_PROCESS, thread.id(), callersNice + NICE_INCREMENT);
+      }
     } catch (Throwable e) {
       throw new IllegalStateException("setpriority", e);
     }

@@ -9,8 +9,11 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.osd.replica.SimOsd;
@@ -18,6 +21,7 @@ import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.testkit.SimNetworkLink;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -33,6 +37,8 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The calls that a file's only user completes locally, and the round trips of the others. */
 final class ExclusiveWriterSimTest {
@@ -418,6 +424,29 @@ final class ExclusiveWriterSimTest {
     log.checkFromOtherMount();
   }
 
+  @ParameterizedTest
+  @CsvSource({"20, 10", "12, 12", "4, 4"})
+  void aResentAppendIsRepeatedOnlyIfATruncateHasCutIt(int size, int offset) throws IOException {
+    NewFile log = newFile(1, false);
+    ScriptedClusterSim sim = log.sim;
+    sim.cluster.setNetwork(SimNetworkLink.Profile.IN_ORDER);
+    log.append(10, WriteMode.BACK);
+    MemorySegment line = log.nextData(10, 5);
+    FirstNoteOnly request = new FirstNoteOnly();
+    request.append(log, line);
+    Attributes seen = sim.call(sim.second, fs -> fs.lookup(ROOT, log.name)).orThrow();
+    assertThat(seen.sizeBytes()).as("the recall has sent the append").isEqualTo(15);
+    sim.first.killFor(Duration.ofSeconds(10));
+    sim.call(sim.second, fs -> fs.truncate(log.inode, size)).orThrow();
+    sim.pass(20);
+
+    assertThat(request.append(log, line)).isEqualTo(offset);
+
+    log.expected = Arrays.copyOf(log.expected, Math.max(size, offset + 5));
+    MemorySegment.ofArray(log.expected).asSlice(offset).copyFrom(line);
+    log.checkFromOtherMount();
+  }
+
   @Test
   void aNewFileGetsAttributesAndAnAclWithoutARoundTrip() throws IOException {
     NewFile file = newFile(1, true);
@@ -510,7 +539,7 @@ final class ExclusiveWriterSimTest {
   }
 
   @Test
-  void aTransactionWithARollbackJournalTakesFourRoundTrips() throws IOException {
+  void aTransactionWithARollbackJournalTakesThreeRoundTrips() throws IOException {
     NewFile database = newFile(1, true);
     database.write(0, 3 * PAGE);
 
@@ -533,7 +562,163 @@ final class ExclusiveWriterSimTest {
               journal.call(fs -> fs.unlink(ROOT, Name.of("journal")));
             });
 
-    assertThat(trips).isEqualTo(4);
+    assertThat(trips).isEqualTo(3);
+  }
+
+  @Test
+  void aNewFileIsCreatedAndSyncedInOneRoundTrip() throws IOException {
+    NewFile other = newFile(1, true);
+
+    long trips =
+        usualRoundTrips(
+            other,
+            () -> {
+              NewFile file = new NewFile(other.sim, "new");
+              file.write(0, 100);
+              file.call(fs -> fs.fsync(file.handle));
+              file.close();
+              file.call(fs -> fs.unlink(ROOT, file.name));
+            });
+
+    assertThat(trips).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void aCreateOvertakesItsDataWithoutASizeAndWithoutLaterChanges(boolean isRenamed)
+      throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    ScriptedClusterSim sim = file.sim;
+    Name name = isRenamed ? Name.of("renamed") : file.name;
+    file.write(0, 100);
+    if (isRenamed) {
+      var unused = sim.call(sim.first, fs -> fs.lookup(ROOT, name));
+      file.call(fs -> fs.rename(ROOT, file.name, ROOT, name, RenameMode.REPLACE));
+    }
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      sim.cluster.crashOsd(osd, SimOsd::losePower, sim.in(5));
+    }
+
+    var fsync = sim.start(sim.first, fs -> fs.fsync(file.handle));
+    sim.pass(1);
+    assertThat(fsync).isNotDone();
+    sim.first.losePower(1, () -> {});
+    sim.pass(120);
+
+    Result<Long> size =
+        sim.call(sim.second, fs -> fs.lookup(ROOT, name)).map(Attributes::sizeBytes);
+    if (isRenamed) {
+      assertThat(size).isInstanceOf(Result.Failed.class);
+    } else {
+      assertThat(size.orThrow()).isZero();
+    }
+  }
+
+  @Test
+  void aSyncedAndClosedNewFileSoonNeedsNoOsdToBeOpened() throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    ScriptedClusterSim sim = file.sim;
+    file.write(0, 100);
+    file.sync();
+    assertThat(sim.cluster.mrc.describe(file.inode).attributes().sizeBytes()).isZero();
+
+    file.close();
+    sim.pass(1);
+    sim.first.losePower(1, () -> {});
+    for (int osd = 0; osd < ClusterSimScenario.OSDS; osd++) {
+      sim.cluster.crashOsd(osd, SimOsd::losePower, Long.MAX_VALUE);
+    }
+    sim.pass(120);
+
+    assertThat(
+            sim.call(sim.second, fs -> fs.open(file.inode, false))
+                .orThrow()
+                .attributes()
+                .sizeBytes())
+        .isEqualTo(100);
+  }
+
+  @Test
+  void theFirstFsyncOfANewFileSurvivesAFaultAndThenABlackout() {
+    SeededSimulationRunner.each(
+        500,
+        seed -> {
+          Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+          NewFile file = newFileAfterSyncedOnes(seed);
+          ScriptedClusterSim sim = file.sim;
+          file.write(0, random.nextInt(1, PAGE));
+          FileTime written = file.call(fs -> fs.getAttributes(file.inode)).mtime();
+          if (random.nextBoolean()) {
+            sim.cluster.setNetwork(SimNetworkLink.Profile.LOSSY);
+          }
+
+          var fsync = sim.start(sim.first, fs -> fs.fsync(file.handle));
+          CompletableFuture<Boolean> moment = new CompletableFuture<>();
+          sim.cluster.events.after(
+              Duration.ofNanos(random.nextLong(1L << random.nextInt(18, 26))),
+              () -> moment.complete(true));
+          sim.await(moment);
+          switch (random.nextInt(6)) {
+            case 0 -> sim.restartMrc();
+            case 1 -> sim.cluster.osds.forEach(SimOsd::losePower);
+            case 2 -> sim.first.kill(1);
+            case 3 -> sim.first.pauseUntil(sim.in(5));
+            case 4 -> sim.second.call(fs -> fs.lookup(ROOT, file.name), _ -> {});
+            default -> {}
+          }
+          sim.await(fsync).orThrow();
+          if (random.nextBoolean()) {
+            file.close();
+          }
+          blackout(sim);
+
+          file.checkFromOtherMount();
+          assertThat(sim.cluster.mrc.describe(file.inode).attributes().mtime()).isEqualTo(written);
+          assertThat(sim.cluster.mrc.describe(file.inode).gaplessBytes())
+              .isEqualTo(file.expected.length);
+        });
+  }
+
+  @Test
+  void recoveryKeepsATimeThatWasSetAfterTheLastFsync() throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    FileTime past = new FileTime(1_000, 0);
+    file.write(0, 100);
+    file.sync();
+    file.call(fs -> fs.setAttributes(file.inode, AttributeChange.NONE.withMtime(past)));
+    file.call(fs -> fs.fsyncDirectory(ROOT));
+
+    blackout(file.sim);
+
+    file.checkFromOtherMount();
+    assertThat(file.sim.cluster.mrc.describe(file.inode).attributes().mtime()).isEqualTo(past);
+  }
+
+  @Test
+  void aChangeDuringAnFsyncIsLeftToTheNextOne() throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    ScriptedClusterSim sim = file.sim;
+    Name other = Name.of("earlier0");
+    file.write(0, 100);
+
+    file.call(
+        fs -> fs.fsync(file.handle).thenCombine(fs.unlink(ROOT, other), (synced, _) -> synced));
+    assertThat(sim.cluster.mrc.describe(file.inode).attributes().sizeBytes())
+        .as("no report was needed")
+        .isZero();
+
+    file.call(fs -> fs.fsync(file.handle));
+    blackout(sim);
+    assertThat(sim.call(sim.second, fs -> fs.lookup(ROOT, other)))
+        .isInstanceOf(Result.Failed.class);
+  }
+
+  /** Creates a file whose buffered create is the only change that the MRC lacks. */
+  private static NewFile newFileAfterSyncedOnes(long seed) throws IOException {
+    NewFile earlier = newFile(seed, true);
+    earlier.write(0, 1);
+    earlier.sync();
+    return new NewFile(earlier.sim, "new");
   }
 
   @Test
@@ -719,10 +904,7 @@ final class ExclusiveWriterSimTest {
       }
       case 2 -> {
         file.sync();
-        file.sim.first.losePower(1, () -> {});
-        file.sim.cluster.osds.forEach(SimOsd::losePower);
-        file.sim.restartMrc();
-        file.sim.pass(120);
+        blackout(file.sim);
       }
       default -> {}
     }
@@ -731,5 +913,12 @@ final class ExclusiveWriterSimTest {
   private static void killMount(ScriptedClusterSim sim) {
     sim.first.kill(1);
     sim.pass(10);
+  }
+
+  private static void blackout(ScriptedClusterSim sim) {
+    sim.first.losePower(1, () -> {});
+    sim.cluster.osds.forEach(SimOsd::losePower);
+    sim.restartMrc();
+    sim.pass(120);
   }
 }

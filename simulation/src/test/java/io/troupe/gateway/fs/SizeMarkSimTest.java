@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -179,6 +180,28 @@ final class SizeMarkSimTest {
     Attributes found = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow().attributes();
     assertThat(found.sizeBytes()).isEqualTo(run.sizeBytes);
     assertThat(found.mtime()).isEqualTo(synced.mtime());
+  }
+
+  @Test
+  void theSyncsOfOsdAndMrcOverlapAfterAnAppendAndAHeaderRewrite() throws IOException {
+    Run run = marked();
+    run.cluster.setNetwork(SimNetworkLink.Profile.IN_ORDER);
+    run.cluster.osds.forEach(osd -> osd.dropCommands(ReplicaCommand.Sync.class::isInstance));
+    MemorySegment page = MemorySegment.ofArray(new byte[] {7});
+    long end = run.sizeBytes;
+    long header = end - 10; // on the same OSD
+    run.call(run.writer, fs -> fs.write(run.handle, end, page, false)).orThrow();
+    run.call(run.writer, fs -> fs.write(run.handle, header, page, false)).orThrow();
+
+    CompletableFuture<Result<Done>> fsync = new CompletableFuture<>();
+    run.writer.call(fs -> fs.fsync(run.handle), fsync::complete);
+    run.pass(Duration.ofMillis(200));
+
+    assertThat(fsync).as("waits for the OSD's separate sync").isNotDone();
+    assertThat(run.sizeAtMrc()).isEqualTo(end + 1);
+    run.cluster.osds.forEach(osd -> osd.dropCommands(_ -> false));
+    run.cluster.events.runUntil(fsync::isDone, LIMIT);
+    assertThat(fsync).isCompletedWithValue(Result.ok(Done.DONE));
   }
 
   @Test

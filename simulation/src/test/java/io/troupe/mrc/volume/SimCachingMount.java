@@ -189,7 +189,7 @@ final class SimCachingMount extends StubClusterRpcClient
                     r ->
                         new VolumeCommand.ReportSize(
                             file, 0, size, now, false, r, true, Optional.empty()))
-            : changes.reportSize(file, 0, size, now, false, Optional.empty());
+            : changes.reportSize(file, 0, size, now, false, Optional.empty(), Optional.empty());
     return reply.thenApply(
         r ->
             r.map(
