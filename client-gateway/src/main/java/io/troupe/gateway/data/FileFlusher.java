@@ -245,21 +245,19 @@ public final class FileFlusher {
 
   /** Reports the size of a file that has a size mark, which removes the mark. */
   public CompletionStage<Result<Done>> removeSizeMark(OpenInode open) {
-    FileWriteState content = open.content();
-    return reportIfPresent(
-        open, content.mark().exists() ? content.reportForPublish() : Optional.empty(), false);
+    return open.content().mark().exists() ? reportAllWrites(open, false) : ok(Done.DONE);
   }
 
   /** Publishes the size for a recall. Afterwards no earlier write remains to be reported. */
   public CompletionStage<Result<Done>> flushForRecall(OpenInode open) {
-    return open.drain(WriteDrainReason.RECALL).thenCompose(drained -> reportSizeForRecall(open));
+    return open.drain(WriteDrainReason.RECALL).thenCompose(drained -> reportAllWrites(open, true));
   }
 
-  private CompletionStage<Result<Done>> reportSizeForRecall(OpenInode open) {
+  private CompletionStage<Result<Done>> reportAllWrites(OpenInode open, boolean answersRecall) {
     long writes = open.content().writesDone();
     Optional<FileWriteState.SizeReport> report = open.content().reportForRecall();
     return map(
-        reportIfPresent(open, report, true),
+        reportIfPresent(open, report, answersRecall),
         done -> open.content().onRecallReported(writes, report));
   }
 

@@ -784,7 +784,7 @@ public final class FileWriteState {
   }
 
   /**
-   * Records that the MRC has accepted the report for a recall.
+   * Records that the result of {@link #reportForRecall} was accepted.
    *
    * @param writes the count of completed writes before the report was taken
    */

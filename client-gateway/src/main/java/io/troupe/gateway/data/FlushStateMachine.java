@@ -109,7 +109,7 @@ final class FlushStateMachine {
   /** The state at the last successful durable flush. */
   private SyncPoint lastSync = SyncPoint.NONE;
 
-  /** The namespace changes before the latest fsync call. It need not make later ones durable. */
+  /** Counts the namespace changes before the latest fsync call; later ones need not be durable. */
   private long changesToSync;
 
   /** The task at the head is running. */
@@ -178,10 +178,6 @@ final class FlushStateMachine {
   void inheritPendingSync(OsdId osd, long boot) {
     pendingSyncs.put(osd, new PendingSync(UnsyncedWriteSummary.OF_UNKNOWN_INCARNATION, boot, 0));
     content.logged().inheritCommitted(osd, boot);
-  }
-
-  List<FlushAction> flush(FlushDurabilityLevel level, Consumer<Result<Done>> callback) {
-    return flush(level, state.changes(), callback);
   }
 
   /** Flushes for a call that began when {@link Environment#changes} had the given value. */

@@ -489,7 +489,9 @@ public final class DelegationClient implements Delegations {
         || change instanceof BufferedMetadataChange.SetSizeMark;
   }
 
-  /** Counts the namespace changes that this client has buffered or completed. */
+  /**
+   * Counts this client's buffered or completed namespace changes, without size reports and marks.
+   */
   public long changes() {
     return changes;
   }

@@ -49,7 +49,7 @@ final class FlushStateMachineTest {
 
   private List<FlushAction> flush(String caller, FlushDurabilityLevel level) {
     return core.flush(
-        level, outcome -> answers.add(caller + (outcome.equals(OK) ? "" : " failed")));
+        level, 0, outcome -> answers.add(caller + (outcome.equals(OK) ? "" : " failed")));
   }
 
   private void execute(List<FlushAction> steps) {

@@ -125,6 +125,7 @@ final class MetadataWriteBackHandler {
       Optional<String> auditedClient) {
     Set<Long> created = new HashSet<>();
     Set<Long> filesWithVouchers = new HashSet<>();
+    Set<Long> changedMarks = new HashSet<>();
     delegations.claims().markAlive(c.holder());
     // The client resends the closes alone, so a retry could apply them to a later session.
     boolean hasClosed =
@@ -134,10 +135,13 @@ final class MetadataWriteBackHandler {
         QueuedMetadataChange.<WriteBackBatchAck>reclaimingAndOpening(
                 n -> {
                   created.clear(); // the batch may be rebuilt
+                  changedMarks.clear();
                   partitionOpenFileTracker.expectOpens(c.opens());
                   Result<WriteBackBatchAck> taken =
                       n.replayBacklog(
-                          c, new BatchOwner(c.holder(), created, filesWithVouchers), auditedClient);
+                          c,
+                          new BatchOwner(c.holder(), created, filesWithVouchers, changedMarks),
+                          auditedClient);
                   filesWithVouchers.removeIf(inode -> !n.vouchers().exist(inode));
                   return taken;
                 },
@@ -146,8 +150,10 @@ final class MetadataWriteBackHandler {
                     partitionOpenFileTracker.backlogCommitted(
                         c, attempt.map(RequestAttemptContext::operation), created);
                     filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
-                    // A refused duplicate could show a mark before its writer has the delegation.
-                    followSizeMarks(c);
+                    // Only this attempt's marks: another attempt may not have granted its
+                    // delegations yet,
+                    // and a mark without a delegation would be recovered.
+                    changedMarks.forEach(delegationHandler.sizes()::changed);
                   }
                   c.replyTo()
                       .tell(
@@ -174,27 +180,19 @@ final class MetadataWriteBackHandler {
     return rules.contains(DelegationSafetyRule.SYNC_BATCHES) ? replay.synced() : replay;
   }
 
-  private void followSizeMarks(VolumeCommand.HandOver batch) {
-    for (BufferedMetadataChange change : batch.changes()) {
-      if (change instanceof BufferedMetadataChange.SetSizeMark c) {
-        delegationHandler.sizes().changed(c.inode());
-      } else if (change instanceof BufferedMetadataChange.ReportSize c
-          && c.removesMark().isPresent()) {
-        delegationHandler.sizes().changed(c.inode());
-      }
-    }
-  }
-
-  /** The holder of one batch. Collects the inodes that the batch creates or issues vouchers for. */
+  /** The holder of one batch. Collects its new inodes, and those whose vouchers or marks change. */
   private final class BatchOwner implements WriteBackClientContext {
     private final long holder;
     private final Set<Long> created;
     private final Set<Long> filesWithVouchers;
+    private final Set<Long> changedMarks;
 
-    BatchOwner(long holder, Set<Long> created, Set<Long> filesWithVouchers) {
+    BatchOwner(
+        long holder, Set<Long> created, Set<Long> filesWithVouchers, Set<Long> changedMarks) {
       this.holder = holder;
       this.created = created;
       this.filesWithVouchers = filesWithVouchers;
+      this.changedMarks = changedMarks;
     }
 
     /** An exclusive delegation that the holder got after its eviction proves nothing. */
@@ -234,6 +232,11 @@ final class MetadataWriteBackHandler {
         delegations.claims().created(holder, c.inode());
       } else if (change instanceof BufferedMetadataChange.Vouch c) {
         filesWithVouchers.add(c.writer().inode());
+      } else if (change instanceof BufferedMetadataChange.SetSizeMark c) {
+        changedMarks.add(c.inode());
+      } else if (change instanceof BufferedMetadataChange.ReportSize c
+          && c.removesMark().isPresent()) {
+        changedMarks.add(c.inode());
       }
     }
   }

@@ -12,10 +12,14 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.succession.IdempotencyRecord;
+import io.troupe.mrc.volume.SimActorRefs;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.testkit.SimNetworkLink;
@@ -677,6 +681,63 @@ final class ExclusiveWriterSimTest {
           assertThat(sim.cluster.mrc.describe(file.inode).gaplessBytes())
               .isEqualTo(file.expected.length);
         });
+  }
+
+  @Test
+  void aDuplicateBatchInTheSameCommitStartsNoSizeRecovery() throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    ClusterSim cluster = file.sim.cluster;
+    AtomicInteger duplicates = new AtomicInteger();
+    cluster.osds.forEach(osd -> osd.dropCommands(ReplicaCommand.GetSyncedEnd.class::isInstance));
+    cluster.mrc.rewriteRequests(
+        request -> {
+          if (request instanceof VolumeCommand.Once(var _, VolumeCommand.HandOver batch)
+              && batch.changes().getLast() instanceof BufferedMetadataChange.SetSizeMark) {
+            // The duplicate and the batch both queue behind this commit.
+            cluster.mrc.ask(new VolumeCommand.Reserve(SimActorRefs.to(_ -> {})));
+            cluster.mrc.ask(withProcessedNumbers(batch));
+            duplicates.incrementAndGet();
+          }
+          return request;
+        });
+
+    file.write(0, 100);
+    file.sync();
+    file.sim.pass(1);
+
+    assertThat(duplicates).hasPositiveValue();
+    assertThat(cluster.osds).allMatch(osd -> osd.droppedCommands() == 0);
+  }
+
+  /** Returns a copy that the MRC acknowledges without applying any of its changes. */
+  private static VolumeCommand.HandOver withProcessedNumbers(VolumeCommand.HandOver batch) {
+    return new VolumeCommand.HandOver(
+        batch.holder(),
+        1,
+        batch.changes(),
+        List.of(),
+        batch.session(),
+        SimActorRefs.to(_ -> {}),
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        List.of());
+  }
+
+  @Test
+  void aCloseKeepsTheAttributesThatFollowedAnFsyncAndAChangeOfTime() throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    file.write(0, 100);
+    file.sync();
+    Attributes set =
+        file.call(
+            fs -> fs.setAttributes(file.inode, AttributeChange.NONE.withMtime(new FileTime(1, 0))));
+
+    file.sim.pass(1);
+    file.close();
+    file.sim.pass(1);
+
+    assertThat(file.sim.cluster.mrc.describe(file.inode).attributes()).isEqualTo(set);
   }
 
   @Test

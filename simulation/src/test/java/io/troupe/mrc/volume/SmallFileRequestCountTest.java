@@ -18,6 +18,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.DataSyncReply;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.session.SessionEvent;
@@ -27,6 +28,7 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.data.WriteMemoryBudget;
@@ -62,6 +64,8 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Counts the requests of a mount that writes, lists and reads many small files, and checks what it
@@ -105,6 +109,7 @@ final class SmallFileRequestCountTest {
     final VolumeFileSystem fs;
     int frames;
     int syncs;
+    boolean isAudited;
 
     Mount(String name) {
       RetryExecutor retry = new RetryExecutor(events, Duration.ofSeconds(30));
@@ -124,6 +129,11 @@ final class SmallFileRequestCountTest {
 
     private void onSessionEvent(SessionEvent event) {
       fs.heard(event);
+    }
+
+    @Override
+    public boolean has(VolumeId volume, VolumeFeature feature) {
+      return isAudited && feature == VolumeFeature.AUDIT;
     }
 
     long count(Class<?> request) {
@@ -593,12 +603,18 @@ final class SmallFileRequestCountTest {
     advanceTime(Duration.ofMillis(500));
   }
 
-  @Test
-  void anFsyncFlushesTheBacklogAndTheSizeInOneRequest() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anFsyncWithoutASizeMarkFlushesTheBacklogAndTheSizeInOneRequest(boolean isAudited) {
     beginWriteBack();
     OpenedFile file =
         done(reader.fs.create(directory, Name.of("journal"), 0644, Caller.ROOT, true, false));
     write(reader, file.handle(), 1);
+    // Both an audit log and a change after the create rule out a size mark.
+    reader.isAudited = isAudited;
+    if (!isAudited) {
+      done(reader.fs.unlink(directory, Name.of("first18")));
+    }
     reader.requests.clear();
 
     done(reader.fs.fsync(file.handle()));
