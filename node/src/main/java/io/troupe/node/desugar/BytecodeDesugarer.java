@@ -6,6 +6,7 @@ import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassHierarchyResolver;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeTransform;
 import java.lang.classfile.attribute.NestMembersAttribute;
 import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.constant.ClassDesc;
@@ -21,7 +22,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Rewrites the classes of Troupe and Pekko in a jar, in place. */
+/** Rewrites the classes of Troupe, Pekko and picocli in a jar, in place. */
 public final class BytecodeDesugarer {
   private BytecodeDesugarer() {}
 
@@ -29,7 +30,7 @@ public final class BytecodeDesugarer {
   public static void main(String[] args) throws IOException {
     try (FileSystem jar = FileSystems.newFileSystem(Path.of(args[0]))) {
       Map<String, byte[]> classes = new TreeMap<>();
-      for (String root : List.of("io/troupe", "org/apache/pekko")) {
+      for (String root : List.of("io/troupe", "org/apache/pekko", "picocli")) {
         try (Stream<Path> files = Files.walk(jar.getPath(root))) {
           for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
             classes.put(file.toString(), Files.readAllBytes(file));
@@ -57,7 +58,12 @@ public final class BytecodeDesugarer {
     Map<String, List<ClassDesc>> newNestMembers = new HashMap<>();
     classes.forEach(
         (path, bytes) -> {
-          InvokeDynamicRewriter rewriter = new InvokeDynamicRewriter(format.parse(bytes));
+          ClassModel model = format.parse(bytes);
+          if (model.majorVersion() < ClassFile.JAVA_6_VERSION) {
+            changed.put(path, withStackMaps(format, model));
+            return;
+          }
+          InvokeDynamicRewriter rewriter = new InvokeDynamicRewriter(model);
           rewriter.rewrite(format).ifPresent(rewritten -> changed.put(path, rewritten));
           for (LambdaClassGenerator lambda : rewriter.lambdas()) {
             changed.put(pathOf(lambda.name()), lambda.build(format));
@@ -76,6 +82,17 @@ public final class BytecodeDesugarer {
           changed.put(path, withNestMembers(format, format.parse(host), members));
         });
     return changed;
+  }
+
+  /** The AOT cache omits classes from before Java 6, and every class that extends one. */
+  private static byte[] withStackMaps(ClassFile format, ClassModel old) {
+    ClassTransform newer =
+        ClassTransform.endHandler(builder -> builder.withVersion(ClassFile.JAVA_7_VERSION, 0));
+    // With a shared pool, unchanged code would be copied without stack maps.
+    return format
+        .withOptions(ClassFile.ConstantPoolSharingOption.NEW_POOL)
+        .transformClass(
+            old, ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL).andThen(newer));
   }
 
   /** A lambda's class calls a private method, so it has to be in that method's nest. */

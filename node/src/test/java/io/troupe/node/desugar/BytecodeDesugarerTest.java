@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 import scala.Function1;
 import scala.Function2;
 import scala.Tuple2;
@@ -96,5 +97,17 @@ final class BytecodeDesugarerTest {
     assertThat(tupled).isInstanceOf(Serializable.class);
     assertThat(Function1.class.getMethod("apply", Object.class).invoke(tupled, new Tuple2<>(1, 2)))
         .isEqualTo(List.of(1, 2));
+  }
+
+  @Test
+  void aClassOfJava5BecomesAValidOneOfJava7() throws IOException {
+    add(CommandLine.class);
+
+    byte[] upgraded =
+        Objects.requireNonNull(
+            BytecodeDesugarer.rewrite(classes).get(pathOf(CommandLine.class.getName())));
+
+    assertThat(ClassFile.of().parse(upgraded).majorVersion()).isEqualTo(ClassFile.JAVA_7_VERSION);
+    assertThat(ClassFile.of().verify(upgraded)).isEmpty();
   }
 }
