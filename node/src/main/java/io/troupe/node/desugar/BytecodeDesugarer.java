@@ -89,10 +89,18 @@ public final class BytecodeDesugarer {
     ClassTransform newer =
         ClassTransform.endHandler(builder -> builder.withVersion(ClassFile.JAVA_7_VERSION, 0));
     // With a shared pool, unchanged code would be copied without stack maps.
-    return format
-        .withOptions(ClassFile.ConstantPoolSharingOption.NEW_POOL)
-        .transformClass(
-            old, ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL).andThen(newer));
+    byte[] upgraded =
+        format
+            .withOptions(ClassFile.ConstantPoolSharingOption.NEW_POOL)
+            .transformClass(
+                old,
+                ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL).andThen(newer));
+    List<VerifyError> errors = format.verify(upgraded);
+    if (!errors.isEmpty()) {
+      throw new IllegalStateException(
+          "cannot upgrade " + old.thisClass().asInternalName(), errors.getFirst());
+    }
+    return upgraded;
   }
 
   /** A lambda's class calls a private method, so it has to be in that method's nest. */
