@@ -255,10 +255,10 @@ public final class FileFlusher {
 
   private CompletionStage<Result<Done>> reportAllWrites(OpenInode open, boolean answersRecall) {
     long writes = open.content().writesDone();
-    Optional<FileWriteState.SizeReport> report = open.content().reportForRecall();
+    Optional<FileWriteState.SizeReport> report = open.content().reportOfAllWrites();
     return map(
         reportIfPresent(open, report, answersRecall),
-        done -> open.content().onRecallReported(writes, report));
+        done -> open.content().onAllWritesReported(writes, report));
   }
 
   /**

@@ -769,7 +769,7 @@ public final class FileWriteState {
   }
 
   /** Like {@link #reportForPublish}, but also includes a pending request to clear privileges. */
-  Optional<SizeReport> reportForRecall() {
+  Optional<SizeReport> reportOfAllWrites() {
     return hasReport() || reporting
         ? Optional.of(report(clearsPrivileges, false))
         : Optional.empty();
@@ -784,11 +784,11 @@ public final class FileWriteState {
   }
 
   /**
-   * Records that the result of {@link #reportForRecall} was accepted.
+   * Records that the result of {@link #reportOfAllWrites} was accepted.
    *
    * @param writes the count of completed writes before the report was taken
    */
-  Done onRecallReported(long writes, Optional<SizeReport> report) {
+  Done onAllWritesReported(long writes, Optional<SizeReport> report) {
     report.flatMap(SizeReport::removesMark).ifPresent(mark::wasRemoved);
     long reportedBytes = report.map(SizeReport::sizeBytes).orElse(0L);
     if (writes == writesDone && writesInFlight == 0 && reportedBytes >= sizeBytes) {

@@ -7,6 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.SyncedSizeAndMtime;
 import io.troupe.actors.stream.PackedFileOffsetCodec;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.lsm.StoreException;
 import io.troupe.mrc.delegation.DelegationTable;
 import io.troupe.mrc.namespace.DirtyFileSizeRecords.Mark;
 import io.troupe.mrc.namespace.NamespaceReader;
@@ -94,7 +95,17 @@ final class FileSizeRecovery {
 
   /** A commit may have set or removed the mark of a file. */
   void changed(long inode) {
-    guarded.accept(() -> follow(inode, namespace.sizeMark(inode)));
+    guarded.accept(() -> follow(inode, readMark(inode)));
+  }
+
+  /** A failed read is repeated, because the writer already relies on the mark. */
+  private Optional<Mark> readMark(long inode) {
+    try {
+      return namespace.sizeMark(inode);
+    } catch (StoreException e) {
+      context.schedule(RETRY_DELAY, () -> changed(inode));
+      throw e;
+    }
   }
 
   private void follow(long inode, Optional<Mark> mark) {

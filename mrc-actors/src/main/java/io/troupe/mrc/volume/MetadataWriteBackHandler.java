@@ -147,13 +147,12 @@ final class MetadataWriteBackHandler {
                 },
                 (result, recalled) -> {
                   if (result instanceof Result.Ok<WriteBackBatchAck>) {
+                    // Another attempt's marks may still lack their delegations. This step is
+                    // first, because the next may fail to read, and a retry applies nothing.
+                    changedMarks.forEach(delegationHandler.sizes()::changed);
                     partitionOpenFileTracker.backlogCommitted(
                         c, attempt.map(RequestAttemptContext::operation), created);
                     filesWithVouchers.forEach(quotaRequestHandler::trackVoucher);
-                    // Only this attempt's marks: another attempt may not have granted its
-                    // delegations yet,
-                    // and a mark without a delegation would be recovered.
-                    changedMarks.forEach(delegationHandler.sizes()::changed);
                   }
                   c.replyTo()
                       .tell(

@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.pekko.RecordChange;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
@@ -21,6 +22,14 @@ public final class InMemoryMetadataRecords implements MetadataKeyValueReader {
   /** Makes the next read of this inode's record fail as corrupt. */
   public void corrupt(PartitionId partition, long inode) {
     unreadable = Optional.of(new NamespaceKeys(partition.volume()).inode(inode));
+  }
+
+  /** Makes the next get of a size mark fail as corrupt. The mark must exist. */
+  public void corruptSizeMark(long inode) {
+    unreadable =
+        table(MetadataTableId.HOLDER).keySet().stream()
+            .filter(key -> ByteBuffer.wrap(key).getLong(key.length - Long.BYTES) == inode)
+            .reduce((_, later) -> later);
   }
 
   /** Whether no read has hit the injected corruption yet. */
@@ -80,7 +89,9 @@ public final class InMemoryMetadataRecords implements MetadataKeyValueReader {
   @Override
   public void scan(MetadataTableId table, byte[] from, byte[] to, Visitor visitor) {
     for (Map.Entry<byte[], byte[]> e : table(table).subMap(from, to).entrySet()) {
-      read(e.getKey());
+      if (table != MetadataTableId.HOLDER) { // the simulator's own checks scan that table
+        read(e.getKey());
+      }
       if (!visitor.visit(e.getKey(), e.getValue())) {
         return;
       }

@@ -20,6 +20,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.succession.IdempotencyRecord;
 import io.troupe.mrc.volume.SimActorRefs;
+import io.troupe.mrc.volume.SimMrc;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.testkit.SeededSimulationRunner;
 import io.troupe.testkit.SimNetworkLink;
@@ -707,6 +708,30 @@ final class ExclusiveWriterSimTest {
 
     assertThat(duplicates).hasPositiveValue();
     assertThat(cluster.osds).allMatch(osd -> osd.droppedCommands() == 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false", "true"})
+  void aSizeIsRecoveredAlthoughAReadFailedAfterTheMarksCommit(boolean isOfMark) throws IOException {
+    NewFile file = newFileAfterSyncedOnes(1);
+    ScriptedClusterSim sim = file.sim;
+    SimMrc mrc = sim.cluster.mrc;
+    file.write(0, 100);
+    var fsync = sim.start(sim.first, fs -> fs.fsync(file.handle));
+    sim.cluster.events.runUntil(() -> mrc.exists(file.inode), Duration.ofMinutes(1));
+    if (isOfMark) {
+      mrc.records().corruptSizeMark(file.inode);
+    } else {
+      mrc.records().corrupt(SimMrc.PARTITION, file.inode);
+    }
+    assertThat(mrc.records().isCorruptionPending()).isTrue();
+
+    sim.await(fsync).orThrow();
+    sim.first.losePower(1, () -> {});
+    sim.pass(120);
+
+    assertThat(mrc.records().isCorruptionPending()).isFalse();
+    file.checkFromOtherMount();
   }
 
   /** Returns a copy that the MRC acknowledges without applying any of its changes. */

@@ -28,6 +28,7 @@ import io.troupe.mrc.file.MultiClientLockArbiter;
 import io.troupe.mrc.file.SimFileEntities;
 import io.troupe.mrc.journal.MetadataBatchEvent;
 import io.troupe.mrc.journal.SyncedMetadataBatchEvent;
+import io.troupe.mrc.namespace.InMemoryMetadataRecords;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.NamespaceWriter;
@@ -231,6 +232,10 @@ public final class SimMrc {
   /** Changes each later request on arrival, to disable a rule of the protocol. */
   public void rewriteRequests(UnaryOperator<VolumeCommand.Asked> how) {
     rewrite = how;
+  }
+
+  public InMemoryMetadataRecords records() {
+    return disk.records;
   }
 
   /** The batches in the log. */
