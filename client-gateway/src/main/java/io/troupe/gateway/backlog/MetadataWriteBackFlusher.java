@@ -109,13 +109,12 @@ final class MetadataWriteBackFlusher {
             idempotency.note(
                 IdempotencyRecord.Note.deferred(
                     entry.file().holder(), change.attributes().inode(), number));
-    boolean freesData =
-        change.deletesFile()
-            && context.opens().get().hasBufferedWrites(change.attributes().inode());
     boolean isAdded =
         !isClosed
-            && (freesData
-                ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
+            && (change.deletesFile()
+                    && change.change() instanceof BufferedMetadataChange.Unlink unlink
+                    && context.opens().get().hasBufferedWrites(unlink.inode())
+                ? backlog.addDiscardingUnlink(unlink, change.subjects(), nanos, note)
                 : backlog.add(change.change(), change.subjects(), opens, nanos, note));
     isDirty |= isAdded;
     return isAdded;
@@ -217,11 +216,11 @@ final class MetadataWriteBackFlusher {
             : waiters.isEmpty()
                 ? backlog.nextBatchWithoutOpenFile(context.timer().nanos())
                 : backlog.nextBatch();
-    if (next.isEmpty()) {
-      return;
-    }
-    MetadataWriteBackQueue.Batch batch = next.get();
-    // Changes follow their data, except for a create with a size mark: see FileFlusher.syncNewFile.
+    next.ifPresent(this::sendAfterData);
+  }
+
+  /** A create with a size mark does not wait for its data: see {@code FileFlusher.syncNewFile}. */
+  private void sendAfterData(MetadataWriteBackQueue.Batch batch) {
     var unused =
         context
             .opens()
@@ -232,7 +231,9 @@ final class MetadataWriteBackFlusher {
                   if (sent instanceof Result.Failed<Done> f) {
                     onReply(batch, Map.of(), f.as());
                   } else {
-                    send(batch);
+                    backlog
+                        .extendOverDiscardingUnlinks()
+                        .ifPresentOrElse(this::sendAfterData, () -> send(batch));
                   }
                 });
   }

@@ -95,6 +95,10 @@ final class MetadataWriteBackQueue {
   private final Map<Long, Integer> sharedOpens = new HashMap<>();
 
   private final Set<Long> closed = new HashSet<>();
+
+  /** The numbers of the unlinks that may discard buffered writes, by inode. */
+  private final Map<Long, Long> discardingUnlinks = new HashMap<>();
+
   private Optional<Batch> inFlight = Optional.empty();
   private long last;
 
@@ -134,11 +138,23 @@ final class MetadataWriteBackQueue {
       LongConsumer before) {
     return !isFull()
         && nanosUntilOverdue(nanos) >= 0
-        && addBeyondLimits(change, subjects, opens, nanos, before);
+        && append(change, subjects, opens, nanos, before);
   }
 
-  /** Like {@link #add}, for a change that may end the stall of the write-back queue. */
-  boolean addBeyondLimits(
+  /**
+   * Like {@link #add}, for the unlink that deletes a file with buffered writes. It is accepted
+   * beyond the limits, because it discards those writes if they stall the write-back queue.
+   */
+  boolean addDiscardingUnlink(
+      BufferedMetadataChange.Unlink unlink, List<Long> subjects, long nanos, LongConsumer before) {
+    boolean isAdded = append(unlink, subjects, false, nanos, before);
+    if (isAdded) {
+      discardingUnlinks.put(unlink.inode(), last);
+    }
+    return isAdded;
+  }
+
+  private boolean append(
       BufferedMetadataChange change,
       List<Long> subjects,
       boolean opens,
@@ -269,6 +285,29 @@ final class MetadataWriteBackQueue {
     return nextBatch(end);
   }
 
+  /**
+   * Replaces the batch that is about to be sent by a longer one, if the data of one of its files
+   * may have been discarded meanwhile. The MRC then commits that file's size together with its
+   * unlink. The caller must wait for the data of the longer batch.
+   */
+  Optional<Batch> extendOverDiscardingUnlinks() {
+    if (discardingUnlinks.isEmpty()) {
+      return Optional.empty();
+    }
+    Batch batch = inFlight.orElseThrow();
+    for (long inode : batch.writtenFiles()) {
+      long number = discardingUnlinks.getOrDefault(inode, 0L);
+      if (number < batch.first() + VolumeCommand.MAX_HANDED_OVER) {
+        lastBatched = Math.max(lastBatched, number);
+      }
+    }
+    if (lastBatched == batch.last()) {
+      return Optional.empty();
+    }
+    inFlight = Optional.empty();
+    return nextBatch(lastBatched + 1);
+  }
+
   /** The batch ends before the change with that number, if it can. */
   private Optional<Batch> nextBatch(long end) {
     if (inFlight.isPresent() || waiting.isEmpty()) {
@@ -307,6 +346,7 @@ final class MetadataWriteBackQueue {
       file.removeThrough(dequeued.logged());
     }
     open.values().removeIf(number -> number <= end);
+    discardingUnlinks.values().removeIf(number -> number <= end);
     sent.retainAll(open.keySet());
     BatchOutcome outcome =
         new BatchOutcome(subjects, closed.stream().filter(inode -> !sent.contains(inode)).toList());

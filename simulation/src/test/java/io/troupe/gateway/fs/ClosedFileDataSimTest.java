@@ -195,10 +195,24 @@ final class ClosedFileDataSimTest {
             run.writer, fs -> fs.makeDirectory(run.directory, Name.of("d"), 0755, Caller.ROOT)),
         Errno.ENOSPC);
 
-    run.cluster.clusterFaultInjector.countScriptedFault(); // the size precedes the unlink
     run.call(run.writer, fs -> fs.unlink(run.directory, FILE)).orThrow();
 
     run.call(run.writer, VolumeFileSystem::sync).orThrow();
+    assertFails(run.call(run.other, fs -> fs.lookup(run.directory, FILE)), Errno.ENOENT);
+  }
+
+  /** {@link DataBeforeMetadataCheck} fails if a batch has the size, but not the unlink. */
+  @Test
+  void aFileWhoseDataAnUnlinkDiscardsIsNeverPublished() throws IOException {
+    Run run = new Run(SimMount.Kind.DEFERRING);
+    run.losePowerAtOsds(60);
+    run.writeAndClose();
+    run.cluster.events.runFor(Duration.ofMillis(500)); // the batch now waits for the data
+
+    run.call(run.writer, fs -> fs.unlink(run.directory, FILE)).orThrow();
+    run.pass(10);
+
+    assertThat(run.writer.hasBacklog()).isFalse();
     assertFails(run.call(run.other, fs -> fs.lookup(run.directory, FILE)), Errno.ENOENT);
   }
 

@@ -35,6 +35,12 @@ final class ClosedFileSimTest {
     assertThat(run(5465, ClusterSimSafetyRules.ALL).keptWrites()).isPositive();
   }
 
+  /** In this seed, a file is unlinked while its batch waits for the lost reply to its write. */
+  @Test
+  void theSizeOfDiscardedDataIsSentWithTheUnlink() throws IOException {
+    assertThat(run(8889, ClusterSimSafetyRules.ALL).moments()).isPositive();
+  }
+
   @Test
   void aSeedRepeatsItsRun() throws IOException {
     for (long seed = 1; seed <= 5; seed++) {

@@ -12,8 +12,9 @@ import java.util.Set;
 
 /**
  * Checks that a client sends the name and size of a new file only after an OSD has acknowledged
- * data of it. Programs could see a violation only after a fault that releases the product from its
- * other promises, so this watches the messages before the first fault.
+ * data of it, or together with its unlink. Programs could see a violation only after a fault that
+ * releases the product from its other promises, so this watches the messages before the first
+ * fault.
  */
 final class DataBeforeMetadataCheck {
   private final Set<Long> acknowledged = new HashSet<>();
@@ -34,6 +35,12 @@ final class DataBeforeMetadataCheck {
             VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable asked)
         && asked instanceof VolumeCommand.HandOver batch) {
       Set<Long> created = new HashSet<>();
+      Set<Long> unlinked = new HashSet<>();
+      for (BufferedMetadataChange change : batch.changes()) {
+        if (change instanceof BufferedMetadataChange.Unlink unlink) {
+          unlinked.add(unlink.inode());
+        }
+      }
       for (BufferedMetadataChange change : batch.changes()) {
         if (change instanceof BufferedMetadataChange.Make made) {
           created.add(made.inode());
@@ -41,6 +48,7 @@ final class DataBeforeMetadataCheck {
             && report.sizeBytes() > report.gaplessFrom().orElse(0L) // else it ends in a hole
             && report.truncateEpoch() == 0
             && created.contains(report.inode())
+            && !unlinked.contains(report.inode())
             && !acknowledged.contains(report.inode())) {
           // In an event of its own, because the caller's future would swallow the failure.
           events.after(Duration.ZERO, () -> fail("no OSD has the data of " + report));
