@@ -109,13 +109,16 @@ final class MetadataWriteBackFlusher {
             idempotency.note(
                 IdempotencyRecord.Note.deferred(
                     entry.file().holder(), change.attributes().inode(), number));
-    boolean isAdded =
-        !isClosed
-            && (change.deletesFile()
-                    && change.change() instanceof BufferedMetadataChange.Unlink unlink
-                    && context.opens().get().hasBufferedWrites(unlink.inode())
-                ? backlog.addDiscardingUnlink(unlink, change.subjects(), nanos, note)
-                : backlog.add(change.change(), change.subjects(), opens, nanos, note));
+    boolean isAdded;
+    if (isClosed) {
+      isAdded = false;
+    } else if (change.deletesFile()
+        && change.change() instanceof BufferedMetadataChange.Unlink unlink
+        && context.opens().get().hasBufferedWrites(unlink.inode())) {
+      isAdded = backlog.addDiscardingUnlink(unlink, change.subjects(), nanos, note);
+    } else {
+      isAdded = backlog.add(change.change(), change.subjects(), opens, nanos, note);
+    }
     isDirty |= isAdded;
     return isAdded;
   }

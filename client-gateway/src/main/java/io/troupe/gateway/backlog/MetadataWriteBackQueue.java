@@ -287,8 +287,8 @@ final class MetadataWriteBackQueue {
 
   /**
    * Replaces the batch that is about to be sent by a longer one, if the data of one of its files
-   * may have been discarded meanwhile. The MRC then commits that file's size together with its
-   * unlink. The caller must wait for the data of the longer batch.
+   * may have been discarded meanwhile. The size of that file then travels with its unlink, unless
+   * no batch can hold both. The caller must wait for the data of the longer batch.
    */
   Optional<Batch> extendOverDiscardingUnlinks() {
     if (discardingUnlinks.isEmpty()) {
@@ -305,7 +305,7 @@ final class MetadataWriteBackQueue {
       return Optional.empty();
     }
     inFlight = Optional.empty();
-    return nextBatch(lastBatched + 1);
+    return nextBatch();
   }
 
   /** The batch ends before the change with that number, if it can. */

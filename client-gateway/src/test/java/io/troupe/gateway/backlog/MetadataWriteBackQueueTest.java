@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
 import net.jqwik.api.ForAll;
@@ -33,7 +34,7 @@ final class MetadataWriteBackQueueTest {
   private static final class NameCodec implements BacklogFile.Codec {
     @Override
     public byte[] encode(BufferedMetadataChange change) {
-      return ((BufferedMetadataChange.Make) change).name().bytes();
+      return change instanceof BufferedMetadataChange.Make made ? made.name().bytes() : new byte[1];
     }
 
     @Override
@@ -117,6 +118,42 @@ final class MetadataWriteBackQueueTest {
     backlog.onReply(1);
 
     assertThat(backlog.nextBatchWithoutOpenFile(0).orElseThrow().opens()).containsOnlyKeys(11L);
+  }
+
+  private static void unlink(MetadataWriteBackQueue in, long inode) {
+    var unlink =
+        new BufferedMetadataChange.Unlink(
+            FileTime.EPOCH, 1, Name.of("f"), inode, OptionalInt.empty());
+    assertThat(in.addDiscardingUnlink(unlink, List.of(), 0, number -> {})).isTrue();
+  }
+
+  @Test
+  void aWaitingBatchGrowsOverTheUnlinkOfItsFileAndTheChangesBehindIt() {
+    MetadataWriteBackQueue backlog = backlog(MemorySegment.ofArray(new long[100]));
+    add(backlog, 10);
+    assertThat(backlog.nextBatch().orElseThrow().last()).isEqualTo(1);
+    add(backlog, 11);
+    unlink(backlog, 11);
+    assertThat(backlog.extendOverDiscardingUnlinks()).as("file 11 is not in the batch").isEmpty();
+
+    unlink(backlog, 10);
+    add(backlog, 12);
+
+    assertThat(backlog.extendOverDiscardingUnlinks().orElseThrow().last()).isEqualTo(5);
+    assertThat(backlog.extendOverDiscardingUnlinks()).isEmpty();
+  }
+
+  @Test
+  void aFullBatchLeavesWithoutTheUnlink() {
+    MetadataWriteBackQueue backlog = backlog(MemorySegment.ofArray(new long[10_000]));
+    for (int i = 0; i < MetadataWriteBackQueue.FULL_BATCH; i++) {
+      add(backlog, 10 + i);
+    }
+    assertThat(backlog.nextBatch()).isPresent();
+
+    unlink(backlog, 10);
+
+    assertThat(backlog.extendOverDiscardingUnlinks()).isEmpty();
   }
 
   @Test
