@@ -1,11 +1,6 @@
 package io.troupe.transport;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.invoke.MethodHandle;
+import io.troupe.actors.libc.LibcFunction;
 import java.util.Optional;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.status.CountersReader;
@@ -26,8 +21,8 @@ final class CounterPageAllocator {
   /** A multiple of the page size on all supported processors. */
   private static final long ALIGNMENT = 64 << 10;
 
-  private static final Optional<MethodHandle> MADVISE =
-      Futex.isAvailable() ? Optional.of(link()) : Optional.empty();
+  private static final Optional<LibcFunction> MADVISE =
+      Futex.isAvailable() ? Optional.of(LibcFunction.named("madvise")) : Optional.empty();
 
   private final CountersReader counters;
   private final int capacity;
@@ -68,25 +63,7 @@ final class CounterPageAllocator {
         Math.min(
             Math.ceilDiv(base + to * recordBytes, ALIGNMENT),
             (base + buffer.capacity()) / ALIGNMENT);
-    try {
-      return MADVISE.isPresent()
-          && (int)
-                  MADVISE
-                      .get()
-                      .invokeExact(begin * ALIGNMENT, Math.max(0, end - begin) * ALIGNMENT, advice)
-              == 0;
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  @SuppressWarnings("restricted")
-  private static MethodHandle link() {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(
-        linker.defaultLookup().findOrThrow("madvise"),
-        FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+    return MADVISE.isPresent()
+        && MADVISE.get().call(begin * ALIGNMENT, Math.max(0, end - begin) * ALIGNMENT, advice) == 0;
   }
 }

@@ -1,13 +1,10 @@
 package io.troupe.transport;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.troupe.actors.libc.LibcFunction;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.channels.DatagramChannel;
 import java.util.Optional;
 import org.agrona.UnsafeApi;
@@ -25,21 +22,13 @@ final class UdpOffload {
   private static final int UDP_GRO = 104;
   private static final int NO_DESCRIPTOR = -1;
 
-  private static final Optional<MethodHandle> SETSOCKOPT =
+  private static final Optional<LibcFunction> SETSOCKOPT =
       System.getProperty("os.name", "").equals("Linux")
               && UdpOffload.class.getModule().isNativeAccessEnabled()
-          ? handle()
+          ? Optional.of(LibcFunction.named("setsockopt"))
           : Optional.empty();
 
   private UdpOffload() {}
-
-  @SuppressWarnings("restricted")
-  private static Optional<MethodHandle> handle() {
-    Linker linker = Linker.nativeLinker();
-    FunctionDescriptor signature =
-        FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    return linker.defaultLookup().find("setsockopt").map(f -> linker.downcallHandle(f, signature));
-  }
 
   /**
    * Links the native call. On a busy machine that can take longer than Aeron's clients wait for a
@@ -78,12 +67,8 @@ final class UdpOffload {
     }
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment pointer = arena.allocateFrom(JAVA_INT, value);
-      return (int) SETSOCKOPT.get().invokeExact(descriptor, SOL_UDP, option, pointer, Integer.BYTES)
+      return SETSOCKOPT.get().call(descriptor, SOL_UDP, option, pointer.address(), Integer.BYTES)
           == 0;
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(e);
     }
   }
 }

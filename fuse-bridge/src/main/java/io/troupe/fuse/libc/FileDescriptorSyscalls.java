@@ -1,13 +1,11 @@
 package io.troupe.fuse.libc;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.troupe.actors.libc.ErrnoBuffer;
+import io.troupe.actors.libc.LibcFunction;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 
 /** Calls on file descriptors. Failures are returned as {@code -errno}. */
 public final class FileDescriptorSyscalls {
@@ -15,21 +13,12 @@ public final class FileDescriptorSyscalls {
   private static final int O_CLOEXEC = 02000000;
   private static final int O_PATH = 010000000;
 
-  private static final MethodHandle OPEN =
-      LibcLinker.variadic("open", 2, FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT));
-  private static final MethodHandle CLOSE =
-      LibcLinker.withErrno("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-  private static final MethodHandle DUP3 =
-      LibcLinker.withErrno("dup3", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-  private static final MethodHandle READ =
-      LibcLinker.withErrno(
-          "read", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle WRITE =
-      LibcLinker.withErrno(
-          "write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle IOCTL =
-      LibcLinker.variadic(
-          "ioctl", 2, FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS));
+  private static final LibcFunction OPEN = LibcFunction.named("open");
+  private static final LibcFunction CLOSE = LibcFunction.named("close");
+  private static final LibcFunction DUP3 = LibcFunction.named("dup3");
+  private static final LibcFunction READ = LibcFunction.named("read");
+  private static final LibcFunction WRITE = LibcFunction.named("write");
+  private static final LibcFunction IOCTL = LibcFunction.named("ioctl");
 
   private FileDescriptorSyscalls() {}
 
@@ -45,22 +34,12 @@ public final class FileDescriptorSyscalls {
 
   private static int open(String path, int flags) {
     try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int fd = (int) OPEN.invokeExact(state.memory(), arena.allocateFrom(path), flags, 0);
-      return fd < 0 ? -state.errno() : fd;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
+      return OPEN.call(arena.allocateFrom(path).address(), flags);
     }
   }
 
   public static int close(int fd) {
-    try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int r = (int) CLOSE.invokeExact(state.memory(), fd);
-      return r < 0 ? -state.errno() : 0;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
-    }
+    return CLOSE.call(fd);
   }
 
   /**
@@ -72,12 +51,8 @@ public final class FileDescriptorSyscalls {
     if (devNull < 0) {
       return devNull;
     }
-    try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int r = (int) DUP3.invokeExact(state.memory(), devNull, fd, O_CLOEXEC);
-      return r < 0 ? -state.errno() : 0;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
+    try {
+      return Math.min(0, DUP3.call(devNull, fd, O_CLOEXEC));
     } finally {
       close(devNull);
     }
@@ -85,21 +60,11 @@ public final class FileDescriptorSyscalls {
 
   /** Blocks until data is available. */
   public static long read(int fd, long address, long length, ErrnoBuffer state) {
-    try {
-      long n = (long) READ.invokeExact(state.memory(), fd, address, length);
-      return n < 0 ? -state.errno() : n;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
-    }
+    return READ.callForLong(state, fd, address, length);
   }
 
   public static long write(int fd, long address, long length, ErrnoBuffer state) {
-    try {
-      long n = (long) WRITE.invokeExact(state.memory(), fd, address, length);
-      return n < 0 ? -state.errno() : n;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
-    }
+    return WRITE.callForLong(state, fd, address, length);
   }
 
   /** An ioctl whose argument is a pointer to an int. */
@@ -110,12 +75,6 @@ public final class FileDescriptorSyscalls {
   }
 
   static int ioctl(int fd, long request, MemorySegment value) {
-    try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int r = (int) IOCTL.invokeExact(state.memory(), fd, request, value);
-      return r < 0 ? -state.errno() : r;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
-    }
+    return IOCTL.call(fd, request, value.address());
   }
 }

@@ -5,11 +5,11 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.troupe.actors.libc.ErrnoBuffer;
+import io.troupe.actors.libc.LibcFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -42,6 +42,9 @@ public final class MountHelperRunner {
   private static final int SIGKILL = 9;
   private static final int STDERR = 2;
 
+  private static final int NO_DESCRIPTOR = -1;
+  private static final int TIMED_OUT = -2;
+
   // posix_spawn_file_actions_t takes 80 bytes with glibc and with musl.
   private static final long FILE_ACTIONS_BYTES = 256;
   private static final int MAX_ERROR_BYTES = 8192;
@@ -51,35 +54,19 @@ public final class MountHelperRunner {
   // struct cmsghdr: len 0 (u64), level 8, type 12, data 16; with one int, aligned to 8.
   private static final long CMSG_BYTES = 24;
 
-  private static final FunctionDescriptor INT_POINTER = FunctionDescriptor.of(JAVA_INT, ADDRESS);
-  private static final MethodHandle SOCKETPAIR =
-      LibcLinker.withErrno(
-          "socketpair", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
-  static final MethodHandle PIPE2 =
-      LibcLinker.withErrno("pipe2", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle SETSOCKOPT =
-      LibcLinker.withErrno(
-          "setsockopt",
-          FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle RECVMSG =
-      LibcLinker.withErrno(
-          "recvmsg", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
-  static final MethodHandle WAITPID =
-      LibcLinker.withErrno("waitpid", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
-  static final MethodHandle KILL =
-      LibcLinker.withErrno("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-  private static final MethodHandle ACTIONS_INIT =
-      LibcLinker.plain("posix_spawn_file_actions_init", INT_POINTER);
-  private static final MethodHandle ACTIONS_DESTROY =
-      LibcLinker.plain("posix_spawn_file_actions_destroy", INT_POINTER);
-  private static final MethodHandle ACTIONS_DUP2 =
-      LibcLinker.plain(
-          "posix_spawn_file_actions_adddup2",
-          FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT));
-  private static final MethodHandle SPAWNP =
-      LibcLinker.plain(
-          "posix_spawnp",
-          FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS));
+  private static final LibcFunction SOCKETPAIR = LibcFunction.named("socketpair");
+  static final LibcFunction PIPE2 = LibcFunction.named("pipe2");
+  private static final LibcFunction SETSOCKOPT = LibcFunction.named("setsockopt");
+  private static final LibcFunction RECVMSG = LibcFunction.named("recvmsg");
+  static final LibcFunction WAITPID = LibcFunction.named("waitpid");
+  static final LibcFunction KILL = LibcFunction.named("kill");
+  private static final LibcFunction ACTIONS_INIT =
+      LibcFunction.named("posix_spawn_file_actions_init");
+  private static final LibcFunction ACTIONS_DESTROY =
+      LibcFunction.named("posix_spawn_file_actions_destroy");
+  private static final LibcFunction ACTIONS_DUP2 =
+      LibcFunction.named("posix_spawn_file_actions_adddup2");
+  private static final LibcFunction SPAWNP = LibcFunction.named("posix_spawnp");
 
   private MountHelperRunner() {}
 
@@ -94,19 +81,15 @@ public final class MountHelperRunner {
   public static Outcome run(List<String> command, List<String> environment, Duration limit)
       throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
       MemorySegment pair = arena.allocate(JAVA_INT, 2);
-      check(
-          "socketpair",
-          (int) SOCKETPAIR.invokeExact(state.memory(), AF_UNIX, SOCK_STREAM_CLOEXEC, 0, pair),
-          state);
+      check("socketpair", SOCKETPAIR.call(AF_UNIX, SOCK_STREAM_CLOEXEC, 0, pair.address()));
       int parentFd = pair.getAtIndex(JAVA_INT, 0);
       int childFd = pair.getAtIndex(JAVA_INT, 1);
       MemorySegment pipe = arena.allocate(JAVA_INT, 2);
-      int piped = (int) PIPE2.invokeExact(state.memory(), pipe, O_CLOEXEC);
+      int piped = PIPE2.call(pipe.address(), O_CLOEXEC);
       int errors = pipe.getAtIndex(JAVA_INT, 0);
       try {
-        check("pipe2", piped, state);
+        check("pipe2", piped);
         int pid;
         try {
           pid = spawn(arena, command, environment, childFd, pipe.getAtIndex(JAVA_INT, 1));
@@ -115,7 +98,7 @@ public final class MountHelperRunner {
           FileDescriptorSyscalls.close(childFd);
           childFd = -1;
         }
-        return supervise(arena, state, pid, parentFd, errors, limit);
+        return supervise(arena, pid, parentFd, errors, limit);
       } finally {
         FileDescriptorSyscalls.close(parentFd);
         if (childFd >= 0) {
@@ -125,25 +108,21 @@ public final class MountHelperRunner {
           FileDescriptorSyscalls.close(errors);
         }
       }
-    } catch (IOException e) {
-      throw e;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
     }
   }
 
   /** Sets up the descriptors of a new process. */
   interface FileActions {
-    void addTo(MemorySegment actions) throws Throwable;
+    void addTo(MemorySegment actions) throws IOException;
   }
 
-  static void duplicate(MemorySegment actions, int fd, int as) throws Throwable {
-    checkCode("adddup2", (int) ACTIONS_DUP2.invokeExact(actions, fd, as));
+  static void duplicate(MemorySegment actions, int fd, int as) throws IOException {
+    checkCode("adddup2", ACTIONS_DUP2.call(actions.address(), fd, as));
   }
 
   private static int spawn(
       Arena arena, List<String> command, List<String> environment, int socket, int errors)
-      throws Throwable {
+      throws IOException {
     return spawn(
         arena,
         command,
@@ -156,9 +135,9 @@ public final class MountHelperRunner {
 
   static int spawn(
       Arena arena, List<String> command, List<String> environment, FileActions descriptors)
-      throws Throwable {
+      throws IOException {
     MemorySegment actions = arena.allocate(FILE_ACTIONS_BYTES, 8);
-    checkCode("posix_spawn_file_actions_init", (int) ACTIONS_INIT.invokeExact(actions));
+    checkCode("posix_spawn_file_actions_init", ACTIONS_INIT.call(actions.address()));
     try {
       descriptors.addTo(actions);
       MemorySegment pid = arena.allocate(JAVA_INT);
@@ -166,46 +145,45 @@ public final class MountHelperRunner {
       MemorySegment envp = strings(arena, environment);
       checkCode(
           "cannot start " + command.getFirst(),
-          (int)
-              SPAWNP.invokeExact(
-                  pid,
-                  arena.allocateFrom(command.getFirst()),
-                  actions,
-                  MemorySegment.NULL,
-                  argv,
-                  envp));
+          SPAWNP.call(
+              pid.address(),
+              arena.allocateFrom(command.getFirst()).address(),
+              actions.address(),
+              0,
+              argv.address(),
+              envp.address()));
       return pid.get(JAVA_INT, 0);
     } finally {
-      int unused = (int) ACTIONS_DESTROY.invokeExact(actions);
+      int unused = ACTIONS_DESTROY.call(actions.address());
     }
   }
 
-  private static Outcome supervise(
-      Arena arena, ErrnoBuffer state, int pid, int socket, int errors, Duration limit)
-      throws Throwable {
-    int descriptor = receive(arena, state, socket, limit);
-    boolean timedOut = descriptor < 0 && state.errno() != 0;
+  private static Outcome supervise(Arena arena, int pid, int socket, int errors, Duration limit)
+      throws IOException {
+    int descriptor = receive(arena, socket, limit);
+    boolean timedOut = descriptor == TIMED_OUT;
     if (timedOut) {
-      int unused = (int) KILL.invokeExact(state.memory(), pid, SIGKILL);
+      int unused = KILL.call(pid, SIGKILL);
     }
-    String text = drain(arena, state, errors);
+    String text = drain(arena, errors);
     MemorySegment status = arena.allocate(JAVA_INT);
-    int waited = (int) WAITPID.invokeExact(state.memory(), pid, status, 0);
+    int waited = WAITPID.call(pid, status.address(), 0);
     int s = status.get(JAVA_INT, 0);
     boolean exited = waited == pid && (s & 0x7f) == 0;
-    return new Outcome(descriptor, exited && !timedOut ? (s >> 8) & 0xff : -1, text.strip());
+    return new Outcome(
+        timedOut ? NO_DESCRIPTOR : descriptor,
+        exited && !timedOut ? (s >> 8) & 0xff : -1,
+        text.strip());
   }
 
-  /** The descriptor; -1 if the program closed the socket without sending one, or took too long. */
-  private static int receive(Arena arena, ErrnoBuffer state, int socket, Duration limit)
-      throws Throwable {
+  /**
+   * Returns the descriptor, {@link #TIMED_OUT}, or {@link #NO_DESCRIPTOR} if the program sent none.
+   */
+  private static int receive(Arena arena, int socket, Duration limit) throws IOException {
     MemorySegment timeout = arena.allocate(JAVA_LONG, 2);
     timeout.setAtIndex(JAVA_LONG, 0, limit.toSeconds());
     timeout.setAtIndex(JAVA_LONG, 1, limit.toNanosPart() / 1000);
-    check(
-        "setsockopt",
-        (int) SETSOCKOPT.invokeExact(state.memory(), socket, SOL_SOCKET, SO_RCVTIMEO, timeout, 16),
-        state);
+    check("setsockopt", SETSOCKOPT.call(socket, SOL_SOCKET, SO_RCVTIMEO, timeout.address(), 16));
     MemorySegment oneByte = arena.allocate(8, 8);
     MemorySegment vector = arena.allocate(JAVA_LONG, 2);
     vector.setAtIndex(JAVA_LONG, 0, oneByte.address());
@@ -216,19 +194,19 @@ public final class MountHelperRunner {
     message.set(JAVA_LONG, 24, 1);
     message.set(JAVA_LONG, 32, control.address());
     message.set(JAVA_LONG, 40, CMSG_BYTES);
-    state.clear();
-    long n = (long) RECVMSG.invokeExact(state.memory(), socket, message, MSG_CMSG_CLOEXEC);
+    long n = RECVMSG.callForLong(socket, message.address(), MSG_CMSG_CLOEXEC);
     if (n <= 0) {
-      return -1;
+      return n < 0 ? TIMED_OUT : NO_DESCRIPTOR;
     }
     boolean passed =
         message.get(JAVA_LONG, 40) >= 20
             && control.get(JAVA_INT, 8) == SOL_SOCKET
             && control.get(JAVA_INT, 12) == SCM_RIGHTS;
-    return passed ? control.get(JAVA_INT, 16) : -1;
+    return passed ? control.get(JAVA_INT, 16) : NO_DESCRIPTOR;
   }
 
-  private static String drain(Arena arena, ErrnoBuffer state, int fd) {
+  private static String drain(Arena arena, int fd) {
+    ErrnoBuffer state = ErrnoBuffer.in(arena.allocate(ErrnoBuffer.BYTES, Long.BYTES));
     MemorySegment buffer = arena.allocate(MAX_ERROR_BYTES);
     int used = 0;
     while (used < MAX_ERROR_BYTES) {
@@ -250,9 +228,9 @@ public final class MountHelperRunner {
     return pointers;
   }
 
-  static void check(String operation, int result, ErrnoBuffer state) throws IOException {
+  static void check(String operation, int result) throws IOException {
     if (result < 0) {
-      throw new IOException(operation + ": errno " + state.errno());
+      throw new IOException(operation + ": errno " + -result);
     }
   }
 

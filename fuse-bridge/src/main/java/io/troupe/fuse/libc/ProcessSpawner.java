@@ -1,13 +1,11 @@
 package io.troupe.fuse.libc;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.troupe.actors.libc.LibcFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,13 +30,10 @@ public final class ProcessSpawner {
   /** Allows for descriptors that are opened while the others are being listed. */
   private static final int DESCRIPTOR_MARGIN = 64;
 
-  private static final MethodHandle MEMFD =
-      LibcLinker.withErrno("memfd_create", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle UNSHARE =
-      LibcLinker.plain("unshare", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-  private static final MethodHandle ACTIONS_CLOSE =
-      LibcLinker.plain(
-          "posix_spawn_file_actions_addclose", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
+  private static final LibcFunction MEMFD = LibcFunction.named("memfd_create");
+  private static final LibcFunction UNSHARE = LibcFunction.named("unshare");
+  private static final LibcFunction ACTIONS_CLOSE =
+      LibcFunction.named("posix_spawn_file_actions_addclose");
 
   /**
    * A running child process.
@@ -52,14 +47,9 @@ public final class ProcessSpawner {
   /** Creates an empty anonymous file in memory, and returns its descriptor. */
   public static int createMemfd(String label) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int fd = (int) MEMFD.invokeExact(state.memory(), arena.allocateFrom(label), MFD_CLOEXEC);
-      MountHelperRunner.check("memfd_create", fd, state);
+      int fd = MEMFD.call(arena.allocateFrom(label).address(), MFD_CLOEXEC);
+      MountHelperRunner.check("memfd_create", fd);
       return fd;
-    } catch (IOException e) {
-      throw e;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
     }
   }
 
@@ -72,10 +62,8 @@ public final class ProcessSpawner {
       List<String> command, Map<String, String> environment, List<Integer> inheritedFds)
       throws IOException {
     try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
       MemorySegment pipe = arena.allocate(JAVA_INT, 2);
-      MountHelperRunner.check(
-          "pipe2", (int) MountHelperRunner.PIPE2.invokeExact(state.memory(), pipe, CLOEXEC), state);
+      MountHelperRunner.check("pipe2", MountHelperRunner.PIPE2.call(pipe.address(), CLOEXEC));
       int childFd = pipe.getAtIndex(JAVA_INT, 0);
       int end = descriptorLimit(openDescriptors());
       try {
@@ -90,7 +78,7 @@ public final class ProcessSpawner {
                     if (inheritedFds.contains(fd)) {
                       MountHelperRunner.duplicate(actions, fd, fd); // clears close-on-exec
                     } else {
-                      int unused = (int) ACTIONS_CLOSE.invokeExact(actions, fd);
+                      int unused = ACTIONS_CLOSE.call(actions.address(), fd);
                     }
                   }
                 });
@@ -98,10 +86,6 @@ public final class ProcessSpawner {
       } finally {
         FileDescriptorSyscalls.close(childFd);
       }
-    } catch (IOException e) {
-      throw e;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
     }
   }
 
@@ -139,12 +123,8 @@ public final class ProcessSpawner {
     List<Integer> open = openDescriptors();
     int end = descriptorLimit(open);
     List<Integer> classes = open.stream().filter(ProcessSpawner::hasClasses).toList();
-    try {
-      if ((int) UNSHARE.invokeExact(CLONE_FILES) != 0) {
-        return false;
-      }
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
+    if (UNSHARE.call(CLONE_FILES) != 0) {
+      return false;
     }
     for (int other = 3; other < end; other++) {
       if (other != fd && !classes.contains(other)) {
@@ -156,28 +136,12 @@ public final class ProcessSpawner {
 
   /** Reaps the child if it has exited. After that, its process id must not be used. */
   public static boolean reap(Child child) {
-    try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      return (int)
-              MountHelperRunner.WAITPID.invokeExact(
-                  state.memory(), child.pid(), MemorySegment.NULL, WNOHANG)
-          != 0;
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
-    }
+    return MountHelperRunner.WAITPID.call(child.pid(), 0, WNOHANG) != 0;
   }
 
   /** Kills the child and waits for it to exit. */
   public static void kill(Child child) {
-    try (Arena arena = Arena.ofConfined()) {
-      ErrnoBuffer state = ErrnoBuffer.allocate(arena);
-      int unused = (int) MountHelperRunner.KILL.invokeExact(state.memory(), child.pid(), SIGKILL);
-      int ignored =
-          (int)
-              MountHelperRunner.WAITPID.invokeExact(
-                  state.memory(), child.pid(), MemorySegment.NULL, 0);
-    } catch (Throwable t) {
-      throw LibcLinker.unexpected(t);
-    }
+    int unused = MountHelperRunner.KILL.call(child.pid(), SIGKILL);
+    int ignored = MountHelperRunner.WAITPID.call(child.pid(), 0, 0);
   }
 }

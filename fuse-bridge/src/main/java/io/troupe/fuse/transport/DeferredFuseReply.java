@@ -1,7 +1,7 @@
 package io.troupe.fuse.transport;
 
 import io.troupe.actors.errors.Errno;
-import io.troupe.fuse.libc.ErrnoBuffer;
+import io.troupe.actors.libc.ErrnoBuffer;
 import io.troupe.fuse.protocol.FuseReplyHeader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,6 @@
 package io.troupe.fuse.transport;
 
-import io.troupe.fuse.libc.ErrnoBuffer;
+import io.troupe.actors.libc.ErrnoBuffer;
 import java.io.IOException;
 
 /**

@@ -1,6 +1,6 @@
 package io.troupe.fuse.transport;
 
-import io.troupe.fuse.libc.ErrnoBuffer;
+import io.troupe.actors.libc.ErrnoBuffer;
 import io.troupe.fuse.libc.FileDescriptorSyscalls;
 import java.io.IOException;
 import org.slf4j.Logger;

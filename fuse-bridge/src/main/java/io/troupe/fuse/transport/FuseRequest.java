@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
-import io.troupe.fuse.libc.ErrnoBuffer;
+import io.troupe.actors.libc.ErrnoBuffer;
 import io.troupe.fuse.libc.MmapAllocator;
 import io.troupe.fuse.protocol.FuseCacheStoreNotification;
 import io.troupe.fuse.protocol.FuseInvalidateInodeNotification;

@@ -2,7 +2,7 @@ package io.troupe.fuse.transport;
 
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
-import io.troupe.fuse.libc.ErrnoBuffer;
+import io.troupe.actors.libc.ErrnoBuffer;
 import io.troupe.fuse.libc.MmapAllocator;
 import io.troupe.fuse.protocol.FuseCacheStoreNotification;
 import io.troupe.fuse.protocol.FuseInvalidateEntryNotification;

@@ -1,7 +1,7 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.carry.CallerRunsThread;
-import io.troupe.fuse.libc.ErrnoBuffer;
+import io.troupe.actors.libc.ErrnoBuffer;
 import io.troupe.fuse.protocol.FuseReplyHeader;
 import io.troupe.fuse.protocol.FuseRequestHeader;
 import io.troupe.fuse.transport.FuseChannel;

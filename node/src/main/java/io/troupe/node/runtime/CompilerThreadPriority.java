@@ -1,14 +1,11 @@
 package io.troupe.node.runtime;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import io.troupe.actors.libc.LibcFunction;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,35 +92,20 @@ public final class CompilerThreadPriority {
 
   /** A request that queues a method for compilation would otherwise lose its processor to it. */
   private static void disableWakeUpPreemption(List<NativeThread> threads) {
-    MethodHandle set =
-        link("sched_setscheduler", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
+    LibcFunction set = LibcFunction.named("sched_setscheduler");
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment priority = arena.allocateFrom(JAVA_INT, 0);
       for (NativeThread thread : threads) {
-        int unused = (int) set.invokeExact(thread.id(), SCHED_BATCH, priority);
+        int unused = set.call(thread.id(), SCHED_BATCH, priority.address());
       }
-    } catch (Throwable e) {
-      throw new IllegalStateException("sched_setscheduler", e);
     }
   }
 
   private static void lower(List<NativeThread> threads) {
-    MethodHandle get = link("getpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-    MethodHandle set =
-        link("setpriority", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-    try {
-      int callersNice = (int) get.invokeExact(PRIO_PROCESS, 0);
-      for (NativeThread thread : threads) {
-        int unused = (int) set.invokeExact(PRIO_PROCESS, thread.id(), callersNice + NICE_INCREMENT);
-      }
-    } catch (Throwable e) {
-      throw new IllegalStateException("setpriority", e);
+    int callersNice = LibcFunction.named("getpriority").callUnchecked(PRIO_PROCESS, 0);
+    LibcFunction set = LibcFunction.named("setpriority");
+    for (NativeThread thread : threads) {
+      int unused = set.call(PRIO_PROCESS, thread.id(), callersNice + NICE_INCREMENT);
     }
-  }
-
-  @SuppressWarnings("restricted") // the descriptors match the man pages
-  private static MethodHandle link(String name, FunctionDescriptor descriptor) {
-    Linker linker = Linker.nativeLinker();
-    return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), descriptor);
   }
 }

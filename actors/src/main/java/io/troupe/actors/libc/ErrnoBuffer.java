@@ -1,4 +1,4 @@
-package io.troupe.fuse.libc;
+package io.troupe.actors.libc;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.Linker;
@@ -12,7 +12,7 @@ import java.lang.foreign.ValueLayout;
  * memory.
  */
 public final class ErrnoBuffer {
-  static final StructLayout LAYOUT = Linker.Option.captureStateLayout();
+  private static final StructLayout LAYOUT = Linker.Option.captureStateLayout();
 
   /** The segment size that {@link #in} needs. */
   public static final long BYTES = LAYOUT.byteSize();
@@ -36,10 +36,6 @@ public final class ErrnoBuffer {
 
   MemorySegment memory() {
     return memory;
-  }
-
-  void clear() {
-    memory.set(ValueLayout.JAVA_INT_UNALIGNED, ERRNO, 0);
   }
 
   int errno() {
