@@ -10,8 +10,10 @@ import io.aeron.protocol.HeaderFlyweight;
 import io.aeron.protocol.RttMeasurementFlyweight;
 import io.aeron.protocol.SetupFlyweight;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.AtomicCounter;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A driver's receiving socket, from which one read may return many datagrams. The driver dispatches
@@ -20,6 +22,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final SocketReadiness readiness = new SocketReadiness();
   private final boolean mayOffload;
   private final IncomingStreams incoming;
   private final UnsafeBuffer packet = new UnsafeBuffer(0, 0);
@@ -46,7 +49,12 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
     super.openChannel();
     // Without the option each read returns one datagram, which takes the same path.
     boolean unused = mayOffload && UdpOffload.enableReceiveOffload(receiveDatagramChannel());
-    loop.socketOpened(receiveDatagramChannel());
+    loop.socketOpened(receiveDatagramChannel(), readiness);
+  }
+
+  @Override
+  public @Nullable InetSocketAddress receive(ByteBuffer buffer) {
+    return readiness.isReadable() ? readiness.afterRead(super.receive(buffer)) : null;
   }
 
   @Override
@@ -138,6 +146,6 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
   @Override
   public void close() {
     super.close();
-    loop.socketClosed();
+    loop.socketClosed(readiness);
   }
 }

@@ -4,9 +4,11 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.media.SendChannelEndpoint;
 import io.aeron.driver.media.UdpChannel;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;
 import java.nio.ByteBuffer;
 import org.agrona.concurrent.status.AtomicCounter;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A driver's sending socket. The driver's MTU is the size of a batch, so it passes many frames at
@@ -15,6 +17,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class BatchingUdpSender extends SendChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final SocketReadiness readiness = new SocketReadiness();
   private final boolean mayOffload;
   private final DatagramBatchWriter writer;
 
@@ -34,7 +37,12 @@ final class BatchingUdpSender extends SendChannelEndpoint {
   @Override
   public void openChannel() {
     super.openChannel();
-    loop.socketOpened(receiveDatagramChannel());
+    loop.socketOpened(receiveDatagramChannel(), readiness);
+  }
+
+  @Override
+  public @Nullable InetSocketAddress receive(ByteBuffer buffer) {
+    return readiness.isReadable() ? readiness.afterRead(super.receive(buffer)) : null;
   }
 
   @Override
@@ -55,7 +63,7 @@ final class BatchingUdpSender extends SendChannelEndpoint {
   @Override
   public void close() {
     super.close();
-    loop.socketClosed();
+    loop.socketClosed(readiness);
   }
 
   private final class ChannelSocket implements DatagramBatchWriter.Socket {

@@ -1,5 +1,6 @@
 package io.troupe.transport;
 
+import io.aeron.protocol.DataHeaderFlyweight;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedChannelException;
@@ -24,6 +25,23 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
   /** The shortest time that a selector can wait. */
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
+  /**
+   * The first sleep after a small message. No flow control window waits for the next cycle then,
+   * and a shorter sleep would often end just before the next message.
+   */
+  private static final long LIGHT_TRAFFIC_SLEEP_NANOS = 4 * MILLI;
+
+  /**
+   * Aeron counts each byte of a datagram as a unit of work, but each window update within a host as
+   * only one. Less work than a frame header may therefore be bulk traffic too.
+   */
+  private static final int MIN_LIGHT_WORK = DataHeaderFlyweight.HEADER_LENGTH;
+
+  private static final int MAX_LIGHT_WORK = 16 << 10;
+
+  /** Of the cycles that follow no selection, every n-th marks all sockets as readable. */
+  static final int CYCLES_PER_POLL = 8;
+
   /** How often in a row a readable socket may bring no work before the thread sleeps anyway. */
   private static final int MAX_FUTILE_WAKEUPS = 10;
 
@@ -34,6 +52,11 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile boolean selects;
   private volatile boolean woken;
+
+  /** Publishers count their cycles too. */
+  private final AtomicInteger cyclesSincePoll = new AtomicInteger();
+
+  private long workSinceSleep;
   private int tries;
   private int futileWakeups;
   private long sleepNanos;
@@ -55,10 +78,10 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
     }
   }
 
-  /** Packets of this channel end a sleep from now on. */
-  void listen(DatagramChannel channel) {
+  /** Packets of this channel end a sleep from now on, and mark the socket as readable. */
+  void listen(DatagramChannel channel, SocketReadiness readiness) {
     try {
-      channel.register(selector, SelectionKey.OP_READ);
+      channel.register(selector, SelectionKey.OP_READ, readiness);
     } catch (ClosedChannelException e) {
       throw new UncheckedIOException(e);
     }
@@ -77,12 +100,25 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
   }
 
   /**
+   * Called before each duty cycle, on any thread. Returns whether all sockets must count as
+   * readable, because the driver has been too busy to select.
+   */
+  boolean isPollDue() {
+    boolean isDue = cyclesSincePoll.incrementAndGet() >= CYCLES_PER_POLL;
+    if (isDue) {
+      cyclesSincePoll.set(0);
+    }
+    return isDue;
+  }
+
+  /**
    * Called after each duty cycle.
    *
    * @param socketFull whether a send has to be tried again soon
    */
   void idle(int workCount, boolean socketFull) {
     if (workCount > 0) {
+      workSinceSleep += workCount;
       tries = 0;
       futileWakeups = 0;
       sleepNanos = minSleepNanos;
@@ -101,10 +137,14 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
       if (!woken) {
         LockSupport.parkNanos(sleepNanos);
       }
+      cyclesSincePoll.set(CYCLES_PER_POLL);
     } else {
-      sleepNanos = Math.max(sleepNanos, MILLI);
+      boolean isLight =
+          workSinceSleep >= MIN_LIGHT_WORK && workSinceSleep < MAX_LIGHT_WORK && !socketFull;
+      sleepNanos = Math.max(sleepNanos, isLight ? LIGHT_TRAFFIC_SLEEP_NANOS : MILLI);
       select(TimeUnit.NANOSECONDS.toMillis(sleepNanos));
     }
+    workSinceSleep = 0;
     // A publisher that ran the driver may have left a full socket, which is to be tried again soon.
     sleepNanos = woken ? minSleepNanos : Math.min(2 * sleepNanos, maxSleepNanos);
     // The waker has published its work before the call, so the next cycle finds it.
@@ -114,8 +154,12 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
   private void select(long millis) {
     selects = true;
     try {
-      if (!woken && selector.select(key -> {}, millis) > 0) {
-        futileWakeups++;
+      if (!woken) {
+        if (selector.select(key -> ((SocketReadiness) key.attachment()).markReadable(), millis)
+            > 0) {
+          futileWakeups++;
+        }
+        cyclesSincePoll.set(0);
       }
     } catch (ClosedSelectorException e) {
       // The subscriber has closed the driver on this thread, whose loop ends now.

@@ -2,6 +2,8 @@ package io.troupe.transport;
 
 import io.troupe.actors.carry.CallerRunsThread;
 import java.nio.channels.DatagramChannel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -37,6 +39,9 @@ final class MediaDriverLoop implements AutoCloseable {
 
   /** Whether the last cycle found a socket's send buffer full. */
   private volatile boolean socketFull;
+
+  /** Of all open sockets. Guarded by the lock. */
+  private final List<SocketReadiness> sockets = new ArrayList<>();
 
   /** Null before the start and after the close. Guarded by the lock. */
   private @Nullable Agent driver;
@@ -101,6 +106,10 @@ final class MediaDriverLoop implements AutoCloseable {
 
   private int cycle() {
     socketFull = false;
+    if (idle.isPollDue()) {
+      // A mark lasts until the socket is read, which a busy sender does only in some cycles.
+      sockets.forEach(SocketReadiness::markReadable);
+    }
     try {
       return driver == null ? 0 : driver.doWork();
     } catch (Exception e) { // as Aeron's own runner: the driver continues with its next agent
@@ -121,11 +130,13 @@ final class MediaDriverLoop implements AutoCloseable {
 
   // ---- called by the endpoints, within a cycle
 
-  void socketOpened(DatagramChannel socket) {
-    idle.listen(socket);
+  void socketOpened(DatagramChannel socket, SocketReadiness readiness) {
+    sockets.add(readiness);
+    idle.listen(socket, readiness);
   }
 
-  void socketClosed() {
+  void socketClosed(SocketReadiness readiness) {
+    sockets.remove(readiness);
     idle.releaseClosedSockets();
   }
 

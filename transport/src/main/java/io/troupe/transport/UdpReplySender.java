@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.agrona.concurrent.status.AtomicCounter;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The socket of an {@link AeronResponseChannelUris}, from which an OSD sends replies to all its
@@ -20,6 +21,7 @@ import org.agrona.concurrent.status.AtomicCounter;
  */
 final class UdpReplySender extends SendChannelEndpoint {
   private final MediaDriverLoop loop;
+  private final SocketReadiness readiness = new SocketReadiness();
   private final boolean mayOffload;
   private final DatagramSize size;
   private final ReplyAddressTable addresses = new ReplyAddressTable();
@@ -44,7 +46,12 @@ final class UdpReplySender extends SendChannelEndpoint {
   @Override
   public void openChannel() {
     super.openChannel();
-    loop.socketOpened(receiveDatagramChannel());
+    loop.socketOpened(receiveDatagramChannel(), readiness);
+  }
+
+  @Override
+  public @Nullable InetSocketAddress receive(ByteBuffer buffer) {
+    return readiness.isReadable() ? readiness.afterRead(super.receive(buffer)) : null;
   }
 
   @Override
@@ -102,7 +109,7 @@ final class UdpReplySender extends SendChannelEndpoint {
   @Override
   public void close() {
     super.close();
-    loop.socketClosed();
+    loop.socketClosed(readiness);
   }
 
   private boolean useSegmentSize(int bytes) {

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,7 @@ final class MediaDriverIdleStrategyTest {
 
   private final AtomicInteger remotePeers = new AtomicInteger(1);
   private final MediaDriverIdleStrategy idle = new MediaDriverIdleStrategy(remotePeers, HOUR, HOUR);
+  private final SocketReadiness readiness = new SocketReadiness();
   private DatagramChannel socket;
 
   @BeforeEach
@@ -58,13 +60,44 @@ final class MediaDriverIdleStrategyTest {
 
   @Test
   void aPacketEndsASleep() throws Exception {
-    idle.listen(socket);
+    idle.listen(socket, readiness);
     Thread driver = sleeper(2); // listen has ended the first sleep
 
     sendPacket();
 
     driver.join();
     assertThat(driver.isAlive()).isFalse();
+  }
+
+  @Test
+  void aPacketMarksItsSocketUntilAReadFindsNothing() throws Exception {
+    idle.listen(socket, readiness);
+    sendPacket();
+    assertThat(readiness.isReadable()).isFalse();
+
+    sleeper(3).join(); // the wake-up of listen may end the first two sleeps
+
+    assertThat(readiness.isReadable()).isTrue();
+    assertThat(read()).isNotNull();
+    assertThat(readiness.isReadable()).isTrue();
+    assertThat(read()).isNull();
+    assertThat(readiness.isReadable()).isFalse();
+  }
+
+  private @Nullable InetSocketAddress read() throws IOException {
+    return readiness.afterRead((InetSocketAddress) socket.receive(ByteBuffer.allocate(1)));
+  }
+
+  @Test
+  void aDriverThatNeverSleepsStillPollsItsSockets() {
+    int polls = 0;
+
+    for (int i = 0; i < 3 * MediaDriverIdleStrategy.CYCLES_PER_POLL; i++) {
+      polls += idle.isPollDue() ? 1 : 0;
+      idle.idle(1, false);
+    }
+
+    assertThat(polls).isEqualTo(3);
   }
 
   @ParameterizedTest
@@ -81,7 +114,7 @@ final class MediaDriverIdleStrategyTest {
 
   @Test
   void aSocketThatNobodyReadsDoesNotKeepItAwake() throws Exception {
-    idle.listen(socket);
+    idle.listen(socket, readiness);
     sendPacket();
     Thread driver = sleeper(1_000_000);
 
