@@ -21,7 +21,10 @@ public final class CallerRunsThread extends Thread {
   /** A create needs about ten tasks. Tasks beyond this limit go to their pool. */
   static final int MAX_TASKS = 64;
 
-  /** Time limit after which the pools take over. A blocking step may exceed it. */
+  /**
+   * Time limit after which the pools take over. A blocking step may exceed it. For a thread of a
+   * disk pool, it starts again after the first such step.
+   */
   static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private record Task(Runnable task, Executor pool) {}
@@ -67,7 +70,12 @@ public final class CallerRunsThread extends Thread {
    * runs no actors of other dispatchers, because a hung disk would stop them too.
    */
   static CallerRunsThread forDiskPool(Runnable run, String name, SpareThreads spare) {
-    CallerRunsThread thread = new CallerRunsThread(run, name, true);
+    return forDiskPool(run, name, spare, System::nanoTime);
+  }
+
+  static CallerRunsThread forDiskPool(
+      Runnable run, String name, SpareThreads spare, LongSupplier nanoClock) {
+    CallerRunsThread thread = new CallerRunsThread(run, name, true, nanoClock);
     thread.isDiskPoolThread = true;
     thread.spareThreads = Optional.of(spare);
     return thread;
@@ -102,6 +110,9 @@ public final class CallerRunsThread extends Thread {
 
   private void runTasks() {
     long startNanos = nanoClock.getAsLong();
+    // Otherwise a pool thread would often wake another one, only to answer the request it has
+    // synced.
+    boolean restartsLimit = isDiskPoolThread;
     for (int n = 0; n < MAX_TASKS; n++) {
       Task next = tasks.poll();
       if (next != null) {
@@ -110,6 +121,10 @@ public final class CallerRunsThread extends Thread {
         BlockingStep step = blockingStep;
         blockingStep = null;
         step.inline().run();
+        if (restartsLimit) {
+          restartsLimit = false;
+          startNanos = nanoClock.getAsLong();
+        }
       } else {
         return;
       }

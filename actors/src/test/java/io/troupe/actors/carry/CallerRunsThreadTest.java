@@ -71,6 +71,36 @@ class CallerRunsThreadTest {
   }
 
   @Test
+  void aDiskPoolThreadContinuesAfterOneSlowSync() throws Exception {
+    Runnable second = slowStep(() -> ran.add("after the second"));
+    Runnable first =
+        slowStep(() -> CallerRunsThread.tryEnqueueBlocking(second, () -> ran.add("fallback")));
+    Thread thread =
+        CallerRunsThread.forDiskPool(
+            () ->
+                CallerRunsThread.runInlineIfPossible(
+                    () -> CallerRunsThread.tryEnqueueBlocking(first, () -> ran.add("fallback"))),
+            "disk",
+            new SpareThreads(),
+            nanoClock::get);
+
+    thread.start();
+    thread.join();
+
+    assertThat(ran).containsExactly("synced", "synced");
+    assertThat(pool).hasSize(1);
+  }
+
+  /** A blocking step that exceeds the time limit, and then wakes an actor. */
+  private Runnable slowStep(Runnable actor) {
+    return () -> {
+      ran.add("synced");
+      nanoClock.addAndGet(CallerRunsThread.MAX_NANOS + 1);
+      CallerRunsThread.tryEnqueueDiskActor(actor, pool::add);
+    };
+  }
+
+  @Test
   void keepsABoundedNumberOfTasks() throws Exception {
     runInline(
         () -> {

@@ -74,6 +74,7 @@ public final class FramedConnection implements AutoCloseable {
   /** Inline work that takes longer delays the following messages. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
+  private static final long PROBATION_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long INLINE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final SocketChannel channel;
@@ -88,6 +89,9 @@ public final class FramedConnection implements AutoCloseable {
    * Until this time, work runs on thread pools instead of inline. Used only by the reader thread.
    */
   private long inlineResumesAt = System.nanoTime();
+
+  /** Until this time, more slow work suspends inline execution. Used only by the reader thread. */
+  private long probationEndsAt = System.nanoTime();
 
   /**
    * Wraps a connected channel.
@@ -255,8 +259,9 @@ public final class FramedConnection implements AutoCloseable {
   }
 
   /**
-   * Delivers messages with inline execution, and suspends that after slow work. If one open or cold
-   * read waits for the disk, others are likely to as well.
+   * Delivers messages with inline execution, and suspends that if slow work repeats soon. If those
+   * opens or cold reads have waited for the disk, others are likely to as well. A single delay is
+   * more often a garbage collection or a busy processor.
    */
   private void dispatch(List<byte[]> messages, Consumer<byte[]> receiver) {
     long startNanos = System.nanoTime();
@@ -267,7 +272,10 @@ public final class FramedConnection implements AutoCloseable {
     CallerRunsThread.runInlineIfPossible(() -> messages.forEach(receiver));
     long now = System.nanoTime();
     if (now - startNanos > SLOW_NANOS && end != End.PEER_RECEIVER) {
-      inlineResumesAt = now + INLINE_PAUSE_NANOS;
+      if (startNanos - probationEndsAt < 0) {
+        inlineResumesAt = now + INLINE_PAUSE_NANOS;
+      }
+      probationEndsAt = now + PROBATION_NANOS;
     }
   }
 
