@@ -22,13 +22,13 @@ import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** Finds out which ranges of a file are allocated, and whether its OSDs have free space. */
 public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient mrc) {
@@ -56,7 +56,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
     Map<NodeId, Long> needed = new HashMap<>();
     for (OsdId osd : layout.osds()) {
       long share = Math.min(bytes, layout.bytesOn(osd, offset, offset + bytes)) / dataShards(osd);
-      for (RegisteredNode disk : disksOf(osd).toList()) {
+      for (RegisteredNode disk : disksOf(osd)) {
         if (needed.merge(disk.record().node(), share, Long::sum) > disk.record().freeBytes()) {
           return false;
         }
@@ -122,7 +122,12 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
 
   /** One full member makes a replica set refuse writes, unless that member is offline. */
   boolean hasFreeSpace(OsdId osd, long bytes) {
-    return disksOf(osd).allMatch(service -> service.record().freeBytes() >= bytes);
+    for (RegisteredNode disk : disksOf(osd)) {
+      if (disk.record().freeBytes() < bytes) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
@@ -130,7 +135,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
    * Between sites, all masters would share the link.
    */
   boolean fansOut(OsdId osd) {
-    return disksOf(osd)
+    return disksOf(osd).stream()
             .filter(disk -> !cluster.topology().isRemote(disk.record().node()))
             .flatMap(disk -> disk.record().stream().stream())
             .map(StreamEndpoint::hostId)
@@ -139,15 +144,18 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
         > 2;
   }
 
-  private Stream<RegisteredNode> disksOf(OsdId osd) {
+  /** Uses no stream, because every buffered write calls it. */
+  private List<RegisteredNode> disksOf(OsdId osd) {
     ClusterView view = cluster.view();
     List<NodeId> nodes =
         osd.isSet()
             ? view.set(osd.set()).map(ReplicaSet::replicas).orElse(List.of())
             : List.of(osd.store().node());
-    return nodes.stream()
-        .flatMap(node -> view.service(node).stream())
-        .filter(service -> service.online() || !osd.isSet());
+    List<RegisteredNode> disks = new ArrayList<>(nodes.size());
+    for (NodeId node : nodes) {
+      view.service(node).filter(disk -> disk.online() || !osd.isSet()).ifPresent(disks::add);
+    }
+    return disks;
   }
 
   /** Finds the next data or hole at or after an offset; ENXIO beyond the end of the file. */

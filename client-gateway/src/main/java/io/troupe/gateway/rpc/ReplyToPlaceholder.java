@@ -11,6 +11,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 public final class ReplyToPlaceholder<T> implements ActorRef<T> {
   private static final long serialVersionUID = 1;
 
+  /** The serializer compares every actor in a request with the placeholder, by its path. */
+  private static final ActorPath PATH = ActorPaths.fromString("pekko://troupe/link-reply");
+
   @Override
   public void tell(T message) {}
 
@@ -27,7 +30,7 @@ public final class ReplyToPlaceholder<T> implements ActorRef<T> {
 
   @Override
   public ActorPath path() {
-    return ActorPaths.fromString("pekko://troupe/link-reply");
+    return PATH;
   }
 
   @Override

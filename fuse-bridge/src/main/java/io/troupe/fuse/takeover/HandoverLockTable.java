@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -93,8 +92,12 @@ public final class HandoverLockTable {
                       l.pid(),
                       flags));
     }
-    for (Lock gone : file.slots().keySet().stream().filter(l -> !held.contains(l)).toList()) {
-      sharedMemorySlotTable.remove(Objects.requireNonNull(file.slots().remove(gone)));
+    for (var slots = file.slots().entrySet().iterator(); slots.hasNext(); ) {
+      Map.Entry<Lock, Integer> slot = slots.next();
+      if (!held.contains(slot.getKey())) {
+        sharedMemorySlotTable.remove(slot.getValue());
+        slots.remove();
+      }
     }
     if (held.isEmpty()) {
       files.remove(inode);

@@ -43,8 +43,8 @@ final class SessionProxyRegistry {
 
   private static final int MAX_SESSIONS_PER_KEY = 4_096;
   private static final int MAX_ENDED = 20_000;
-  private static final Pattern ADDRESS =
-      Pattern.compile(".*/(session-[0-9a-f-]{36})(?:#-?[0-9]+)?");
+  private static final Pattern LAST_SEGMENT =
+      Pattern.compile("/(session-[0-9a-f-]{36})(?:#-?[0-9]+)?");
 
   private static final class SessionProxy {
     final String keyId;
@@ -98,7 +98,7 @@ final class SessionProxyRegistry {
   /** Returns the proxy for a session address in a client's request. */
   synchronized ActorRef<?> resolve(
       String address, CertificateSubject client, Consumer<SessionEventEnvelope> eventSink) {
-    Matcher m = ADDRESS.matcher(address);
+    Matcher m = LAST_SEGMENT.matcher(address.substring(Math.max(0, address.lastIndexOf('/'))));
     if (!m.matches()) {
       throw new SerializationException("the request names an actor that is not a client session");
     }
