@@ -193,7 +193,7 @@ public final class AotCacheTrainingWorkload {
   /** Commits with a rollback journal, as SQLite does. */
   private void transactions(Path database, Path journal) throws IOException {
     try (FileChannel data = FileChannel.open(database, CREATE, READ, WRITE)) {
-      for (int i = 0; i < 60; i++) {
+      for (int i = 0; i < 100; i++) {
         try (FileLock _ = data.lock(1L << 30, 1, false)) {
           data.read(bytes(16), 24);
           try (FileChannel undo = FileChannel.open(journal, CREATE, WRITE);
