@@ -86,8 +86,9 @@ final class JvmCommandLine {
               "-XX:Tier4InvocationThreshold=2000",
               "-XX:C1MaxInlineSize=10",
               "-XX:Tier2InvokeNotifyFreqLog=8",
-              "-jar",
-              jar.get().toString()));
+              "-cp",
+              jar.get().toString(),
+              "io.troupe.node.Main"));
     } else {
       words.addAll(List.of("-cp", classPath, "io.troupe.node.Main"));
     }

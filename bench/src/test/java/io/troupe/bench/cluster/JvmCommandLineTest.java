@@ -29,7 +29,9 @@ final class JvmCommandLineTest {
 
     String name = "troupe-node-1-all-jdk-" + System.getProperty("java.runtime.version") + ".aot";
     String cache = "-XX:AOTCache=" + file(name, BUILT.plusSeconds(1));
-    assertThat(JvmCommandLine.build("mount", classPath)).contains(cache).endsWith("-jar", jar);
+    assertThat(JvmCommandLine.build("mount", classPath))
+        .contains(cache)
+        .endsWith("-cp", jar, "io.troupe.node.Main");
 
     file("troupe-node-1-all.jar", BUILT.plusSeconds(2));
     assertThat(JvmCommandLine.build("mount", classPath))

@@ -1,5 +1,6 @@
 package io.troupe.node.desugar;
 
+import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
@@ -20,9 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Rewrites the classes of Troupe, Pekko and picocli in a jar, in place. */
+/** Rewrites the classes of Troupe, Pekko and picocli in a jar, and its reference.conf, in place. */
 public final class BytecodeDesugarer {
   private BytecodeDesugarer() {}
 
@@ -40,7 +42,26 @@ public final class BytecodeDesugarer {
       for (Map.Entry<String, byte[]> changed : rewrite(classes).entrySet()) {
         Files.write(jar.getPath(changed.getKey()), changed.getValue());
       }
+      Path defaults = jar.getPath("reference.conf");
+      Files.writeString(defaults, withoutComments(Files.readString(defaults)));
     }
+  }
+
+  /**
+   * Removes the comment lines, which are four fifths of the HOCON that every process parses at its
+   * start. Fails the build if that would change a setting.
+   */
+  static String withoutComments(String hocon) {
+    String shortened =
+        hocon
+            .lines()
+            .map(String::strip)
+            .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+            .collect(Collectors.joining("\n", "", "\n"));
+    if (!ConfigFactory.parseString(shortened).equals(ConfigFactory.parseString(hocon))) {
+      throw new IllegalStateException("reference.conf has a string with several lines");
+    }
+    return shortened;
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.troupe.node.desugar;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -52,6 +53,19 @@ final class BytecodeDesugarerTest {
 
   private static String pathOf(String className) {
     return className.replace('.', '/') + ".class";
+  }
+
+  @Test
+  void removesCommentLinesButKeepsHashSignsInValues() {
+    String hocon = "# about a\na {\n  # about b\n\n  b = \"#1\"\n}\n";
+
+    assertThat(BytecodeDesugarer.withoutComments(hocon)).isEqualTo("a {\nb = \"#1\"\n}\n");
+  }
+
+  @Test
+  void refusesToChangeAStringWithSeveralLines() {
+    assertThatThrownBy(() -> BytecodeDesugarer.withoutComments("a = \"\"\"x\n# y\nz\"\"\""))
+        .isInstanceOf(IllegalStateException.class);
   }
 
   @Test
