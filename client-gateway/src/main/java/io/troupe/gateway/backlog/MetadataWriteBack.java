@@ -527,6 +527,11 @@ public final class MetadataWriteBack {
     return flusher(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
   }
 
+  /** See {@link MetadataWriteBackQueue#onDataDiscarded}. */
+  public void onDataDiscarded(long inode) {
+    flusher(PartitionId.numberOf(inode)).ifPresent(f -> f.onDataDiscarded(inode));
+  }
+
   public RejectedMetadataChangeTracker refused() {
     return refused;
   }

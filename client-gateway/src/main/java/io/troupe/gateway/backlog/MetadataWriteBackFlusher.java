@@ -109,16 +109,14 @@ final class MetadataWriteBackFlusher {
             idempotency.note(
                 IdempotencyRecord.Note.deferred(
                     entry.file().holder(), change.attributes().inode(), number));
-    boolean isAdded;
-    if (isClosed) {
-      isAdded = false;
-    } else if (change.deletesFile()
-        && change.change() instanceof BufferedMetadataChange.Unlink unlink
-        && context.opens().get().hasBufferedWrites(unlink.inode())) {
-      isAdded = backlog.addDiscardingUnlink(unlink, change.subjects(), nanos, note);
-    } else {
-      isAdded = backlog.add(change.change(), change.subjects(), opens, nanos, note);
-    }
+    boolean freesData =
+        change.deletesFile()
+            && context.opens().get().hasBufferedWrites(change.attributes().inode());
+    boolean isAdded =
+        !isClosed
+            && (freesData
+                ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
+                : backlog.add(change.change(), change.subjects(), opens, nanos, note));
     isDirty |= isAdded;
     return isAdded;
   }
@@ -163,6 +161,10 @@ final class MetadataWriteBackFlusher {
               isScheduled = false;
               send();
             });
+  }
+
+  void onDataDiscarded(long inode) {
+    backlog.onDataDiscarded(inode);
   }
 
   boolean closeLocally(long inode) {

@@ -96,7 +96,7 @@ final class MetadataWriteBackQueue {
 
   private final Set<Long> closed = new HashSet<>();
 
-  /** The numbers of the unlinks that may discard buffered writes, by inode. */
+  /** The numbers of the queued unlinks that have discarded their file's data, by inode. */
   private final Map<Long, Long> discardingUnlinks = new HashMap<>();
 
   private Optional<Batch> inFlight = Optional.empty();
@@ -138,23 +138,11 @@ final class MetadataWriteBackQueue {
       LongConsumer before) {
     return !isFull()
         && nanosUntilOverdue(nanos) >= 0
-        && append(change, subjects, opens, nanos, before);
+        && addBeyondLimits(change, subjects, opens, nanos, before);
   }
 
-  /**
-   * Like {@link #add}, for the unlink that deletes a file with buffered writes. It is accepted
-   * beyond the limits, because it discards those writes if they stall the write-back queue.
-   */
-  boolean addDiscardingUnlink(
-      BufferedMetadataChange.Unlink unlink, List<Long> subjects, long nanos, LongConsumer before) {
-    boolean isAdded = append(unlink, subjects, false, nanos, before);
-    if (isAdded) {
-      discardingUnlinks.put(unlink.inode(), last);
-    }
-    return isAdded;
-  }
-
-  private boolean append(
+  /** Like {@link #add}, for a change that may end the stall of the write-back queue. */
+  boolean addBeyondLimits(
       BufferedMetadataChange change,
       List<Long> subjects,
       boolean opens,
@@ -285,27 +273,46 @@ final class MetadataWriteBackQueue {
     return nextBatch(end);
   }
 
+  /** The buffered writes of a file were discarded, because a queued unlink has deleted it. */
+  void onDataDiscarded(long inode) {
+    for (QueuedChange queued : waiting.reversed()) {
+      if (queued.logged().change() instanceof BufferedMetadataChange.Unlink unlink
+          && unlink.inode() == inode) {
+        discardingUnlinks.put(inode, queued.logged().number());
+        return;
+      }
+    }
+  }
+
   /**
-   * Replaces the batch that is about to be sent by a longer one, if the data of one of its files
-   * may have been discarded meanwhile. The size of that file then travels with its unlink, unless
-   * no batch can hold both. The caller must wait for the data of the longer batch.
+   * Replaces the batch that is about to be sent by a longer one, so that the size of discarded data
+   * travels with its unlink. An unlink beyond the largest batch is left behind. The caller must
+   * wait for the data of the longer batch.
    */
   Optional<Batch> extendOverDiscardingUnlinks() {
     if (discardingUnlinks.isEmpty()) {
       return Optional.empty();
     }
     Batch batch = inFlight.orElseThrow();
+    int most = Math.min(waiting.size(), VolumeCommand.MAX_HANDED_OVER);
+    int least = batch.changes().size();
     for (long inode : batch.writtenFiles()) {
-      long number = discardingUnlinks.getOrDefault(inode, 0L);
-      if (number < batch.first() + VolumeCommand.MAX_HANDED_OVER) {
-        lastBatched = Math.max(lastBatched, number);
+      long length = discardingUnlinks.getOrDefault(inode, 0L) - batch.first() + 1;
+      if (length > least && length <= most) {
+        least = (int) length;
       }
     }
-    if (lastBatched == batch.last()) {
+    if (least == batch.changes().size()) {
       return Optional.empty();
     }
+    // No longer than necessary, because the batch waits for the data of every file in it.
+    lastBatched = batch.first() + WriteBackBatchBoundary.shortest(changes(), least, most) - 1;
     inFlight = Optional.empty();
-    return nextBatch();
+    return nextBatch(lastBatched + 1);
+  }
+
+  private List<BufferedMetadataChange> changes() {
+    return waiting.stream().map(w -> w.logged().change()).toList();
   }
 
   /** The batch ends before the change with that number, if it can. */
@@ -314,7 +321,7 @@ final class MetadataWriteBackQueue {
       return Optional.empty();
     }
     long first = first();
-    List<BufferedMetadataChange> all = waiting.stream().map(w -> w.logged().change()).toList();
+    List<BufferedMetadataChange> all = changes();
     int least = (int) Math.max(1, lastBatched - first + 1); // a batch that is resent never shrinks
     int most = Math.min(all.size(), VolumeCommand.MAX_HANDED_OVER);
     List<BufferedMetadataChange> changes =

@@ -1,8 +1,10 @@
 package io.troupe.gateway.backlog;
 
 import io.troupe.actors.volume.BufferedMetadataChange;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -36,5 +38,23 @@ final class WriteBackBatchBoundary {
       }
     }
     return most;
+  }
+
+  /**
+   * Returns the least length within the inclusive bounds that splits no file within the upper
+   * bound.
+   */
+  static int shortest(List<BufferedMetadataChange> queue, int least, int most) {
+    Map<Long, Integer> createdAt = new HashMap<>();
+    int length = least;
+    for (int i = 0; i < most; i++) {
+      if (queue.get(i) instanceof BufferedMetadataChange.Make made) {
+        createdAt.put(made.inode(), i);
+      } else if (queue.get(i) instanceof BufferedMetadataChange.ReportSize report
+          && createdAt.getOrDefault(report.inode(), most) < length) {
+        length = Math.max(length, i + 1);
+      }
+    }
+    return length;
   }
 }

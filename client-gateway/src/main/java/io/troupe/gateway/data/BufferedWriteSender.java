@@ -471,6 +471,7 @@ final class BufferedWriteSender {
   private List<Runnable> step() {
     List<Runnable> effects = new ArrayList<>();
     if (backoff.isFailing() && open.isDeleted() && !writeBack.isClosed()) {
+      leases.onDataDiscarded(inode);
       discard(Optional.empty());
     }
     if (!buffer.isEmpty() && !writeBack.isClosed()) {

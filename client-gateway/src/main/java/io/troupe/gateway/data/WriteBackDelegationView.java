@@ -45,6 +45,9 @@ public interface WriteBackDelegationView {
    */
   boolean isUnpublished(long inode);
 
+  /** Tells the metadata write-back queue that the writes of a deleted file will never be stored. */
+  default void onDataDiscarded(long inode) {}
+
   /** Whether this client takes delegations, or will once it is mounted. */
   boolean expectsDelegations();
 }

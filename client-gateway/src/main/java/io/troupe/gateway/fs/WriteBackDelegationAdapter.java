@@ -60,6 +60,11 @@ record WriteBackDelegationAdapter(
   }
 
   @Override
+  public void onDataDiscarded(long inode) {
+    metadataWriteBack.onDataDiscarded(inode);
+  }
+
+  @Override
   public boolean expectsDelegations() {
     return takesDelegations.getAsBoolean();
   }

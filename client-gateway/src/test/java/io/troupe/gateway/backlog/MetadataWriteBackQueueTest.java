@@ -124,22 +124,28 @@ final class MetadataWriteBackQueueTest {
     var unlink =
         new BufferedMetadataChange.Unlink(
             FileTime.EPOCH, 1, Name.of("f"), inode, OptionalInt.empty());
-    assertThat(in.addDiscardingUnlink(unlink, List.of(), 0, number -> {})).isTrue();
+    assertThat(in.add(unlink, List.of(), false, 0, number -> {})).isTrue();
   }
 
   @Test
-  void aWaitingBatchGrowsOverTheUnlinkOfItsFileAndTheChangesBehindIt() {
+  void aWaitingBatchGrowsOverAnUnlinkThatHasDiscardedDataAndSplitsNoFile() {
     MetadataWriteBackQueue backlog = backlog(MemorySegment.ofArray(new long[100]));
     add(backlog, 10);
     assertThat(backlog.nextBatch().orElseThrow().last()).isEqualTo(1);
     add(backlog, 11);
-    unlink(backlog, 11);
-    assertThat(backlog.extendOverDiscardingUnlinks()).as("file 11 is not in the batch").isEmpty();
-
     unlink(backlog, 10);
+    var size =
+        new BufferedMetadataChange.ReportSize(
+            FileTime.EPOCH, 11, 0, 1, FileTime.EPOCH, false, Optional.empty(), Optional.empty());
+    assertThat(backlog.add(size, List.of(), false, 0, number -> {})).isTrue();
     add(backlog, 12);
+    assertThat(backlog.extendOverDiscardingUnlinks()).as("the data is still there").isEmpty();
 
-    assertThat(backlog.extendOverDiscardingUnlinks().orElseThrow().last()).isEqualTo(5);
+    backlog.onDataDiscarded(10);
+
+    assertThat(backlog.extendOverDiscardingUnlinks().orElseThrow().changes())
+        .hasSize(4)
+        .endsWith(size);
     assertThat(backlog.extendOverDiscardingUnlinks()).isEmpty();
   }
 
@@ -152,6 +158,7 @@ final class MetadataWriteBackQueueTest {
     assertThat(backlog.nextBatch()).isPresent();
 
     unlink(backlog, 10);
+    backlog.onDataDiscarded(10);
 
     assertThat(backlog.extendOverDiscardingUnlinks()).isEmpty();
   }

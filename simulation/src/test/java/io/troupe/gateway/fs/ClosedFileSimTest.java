@@ -35,7 +35,7 @@ final class ClosedFileSimTest {
     assertThat(run(5465, ClusterSimSafetyRules.ALL).keptWrites()).isPositive();
   }
 
-  /** In this seed, a file is unlinked while its batch waits for the lost reply to its write. */
+  /** In this seed, a file is unlinked before the reply to its write has arrived. */
   @Test
   void theSizeOfDiscardedDataIsSentWithTheUnlink() throws IOException {
     assertThat(run(8889, ClusterSimSafetyRules.ALL).moments()).isPositive();
