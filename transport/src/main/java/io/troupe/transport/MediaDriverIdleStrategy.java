@@ -26,20 +26,20 @@ final class MediaDriverIdleStrategy implements AutoCloseable {
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
   /**
-   * The first sleep after a small message. No flow control window waits for the next cycle then,
-   * and a shorter sleep would often end just before the next message.
+   * The first sleep after a small message. A shorter one would often end just before the next
+   * message.
    */
   private static final long LIGHT_TRAFFIC_SLEEP_NANOS = 4 * MILLI;
 
   /**
    * Aeron counts each byte of a datagram as a unit of work, but each window update within a host as
-   * only one. Less work than a frame header may therefore be bulk traffic too.
+   * only one. Less work than this, which includes a heartbeat, may therefore be bulk traffic too.
    */
-  private static final int MIN_LIGHT_WORK = DataHeaderFlyweight.HEADER_LENGTH;
+  private static final int MIN_LIGHT_WORK = 2 * DataHeaderFlyweight.HEADER_LENGTH;
 
   private static final int MAX_LIGHT_WORK = 16 << 10;
 
-  /** Of the cycles that follow no selection, every n-th marks all sockets as readable. */
+  /** After this many cycles without a selection, all sockets count as readable. */
   static final int CYCLES_PER_POLL = 8;
 
   /** How often in a row a readable socket may bring no work before the thread sleeps anyway. */

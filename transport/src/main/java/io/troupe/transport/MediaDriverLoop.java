@@ -40,7 +40,7 @@ final class MediaDriverLoop implements AutoCloseable {
   /** Whether the last cycle found a socket's send buffer full. */
   private volatile boolean socketFull;
 
-  /** Of all open sockets. Guarded by the lock. */
+  /** Of all open sockets. Guarded by the lock while the driver runs. */
   private final List<SocketReadiness> sockets = new ArrayList<>();
 
   /** Null before the start and after the close. Guarded by the lock. */
@@ -106,12 +106,15 @@ final class MediaDriverLoop implements AutoCloseable {
 
   private int cycle() {
     socketFull = false;
+    if (driver == null) {
+      return 0; // the closing driver removes its sockets without the lock
+    }
     if (idle.isPollDue()) {
       // A mark lasts until the socket is read, which a busy sender does only in some cycles.
       sockets.forEach(SocketReadiness::markReadable);
     }
     try {
-      return driver == null ? 0 : driver.doWork();
+      return driver.doWork();
     } catch (Exception e) { // as Aeron's own runner: the driver continues with its next agent
       LOG.debug("event=driver-error", e);
       return 1;

@@ -110,8 +110,7 @@ public final class CallerRunsThread extends Thread {
 
   private void runTasks() {
     long startNanos = nanoClock.getAsLong();
-    // Otherwise a pool thread would often wake another one, only to answer the request it has
-    // synced.
+    // After a slow sync or read, a pool thread must not wake another one only to send the reply.
     boolean restartsLimit = isDiskPoolThread;
     for (int n = 0; n < MAX_TASKS; n++) {
       Task next = tasks.poll();

@@ -74,7 +74,9 @@ public final class FramedConnection implements AutoCloseable {
   /** Inline work that takes longer delays the following messages. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  private static final long PROBATION_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  /** A client that waits for one cold read after another sends the next within this time. */
+  private static final long REPEAT_WINDOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
   private static final long INLINE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final SocketChannel channel;
@@ -91,7 +93,7 @@ public final class FramedConnection implements AutoCloseable {
   private long inlineResumesAt = System.nanoTime();
 
   /** Until this time, more slow work suspends inline execution. Used only by the reader thread. */
-  private long probationEndsAt = System.nanoTime();
+  private long repeatWindowEndsAt = System.nanoTime();
 
   /**
    * Wraps a connected channel.
@@ -272,10 +274,10 @@ public final class FramedConnection implements AutoCloseable {
     CallerRunsThread.runInlineIfPossible(() -> messages.forEach(receiver));
     long now = System.nanoTime();
     if (now - startNanos > SLOW_NANOS && end != End.PEER_RECEIVER) {
-      if (startNanos - probationEndsAt < 0) {
+      if (startNanos - repeatWindowEndsAt < 0) {
         inlineResumesAt = now + INLINE_PAUSE_NANOS;
       }
-      probationEndsAt = now + PROBATION_NANOS;
+      repeatWindowEndsAt = now + REPEAT_WINDOW_NANOS;
     }
   }
 

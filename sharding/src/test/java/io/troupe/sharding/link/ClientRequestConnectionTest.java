@@ -194,7 +194,7 @@ class ClientRequestConnectionTest {
   }
 
   @Test
-  void slowRequestSuspendsInlineExecution() throws Exception {
+  void onlyRepeatedSlowRequestsSuspendInlineExecution() throws Exception {
     byte[] slow = {1};
     byte[] quick = {2};
     try (LegacyRequestServer inlineServer =
@@ -222,12 +222,20 @@ class ClientRequestConnectionTest {
                 blocking)) {
       // On a busy machine, the greeting may already have suspended inline execution.
       TestConditionPoller.holds(
-          "requests run inline until one has been slow",
+          "requests run inline after a single slow one",
           LIMIT,
           () ->
               link.ask(quick, LIMIT).get()[0] == 1
                   && link.ask(slow, LIMIT).get()[0] == 1
-                  && link.ask(quick, LIMIT).get()[0] == 0);
+                  && link.ask(quick, LIMIT).get()[0] == 1);
+      TestConditionPoller.holds(
+          "two slow requests suspend inline execution",
+          LIMIT,
+          () -> {
+            link.ask(slow, LIMIT).get();
+            link.ask(slow, LIMIT).get();
+            return link.ask(quick, LIMIT).get()[0] == 0;
+          });
     }
   }
 }
