@@ -5,9 +5,6 @@ import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
 import io.troupe.actors.schema.AddedInLaterRelease;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -53,12 +50,12 @@ final class JavaRecordCodec extends Serializer<Object> {
   /** The size of a length prefix that fits the largest record. */
   private static final int MAX_LENGTH_BYTES = 4;
 
-  /** Shared by all Kryo instances, so that the JVM compiles each handle once. */
-  private static final ClassValue<MethodHandle> CONSTRUCTORS =
+  /** Shared by all Kryo instances, so that the JVM compiles each factory once. */
+  private static final ClassValue<RecordFactory> FACTORIES =
       new ClassValue<>() {
         @Override
-        protected MethodHandle computeValue(Class<?> type) {
-          return canonicalConstructor(type);
+        protected RecordFactory computeValue(Class<?> type) {
+          return RecordFactory.of(type);
         }
       };
 
@@ -84,7 +81,7 @@ final class JavaRecordCodec extends Serializer<Object> {
    */
   private final long[] offsets;
 
-  private final MethodHandle constructor;
+  private final RecordFactory factory;
 
   JavaRecordCodec(Class<?> type, MessageFieldCodec valueCodec, SerializationFormat format) {
     super(false, true);
@@ -102,7 +99,7 @@ final class JavaRecordCodec extends Serializer<Object> {
     this.lengthBytes =
         Arrays.stream(kinds).anyMatch(JavaRecordCodec::mayBeLong) ? MAX_LENGTH_BYTES : 1;
     this.offsets = Arrays.stream(components).mapToLong(c -> offsetOf(type, c.getName())).toArray();
-    this.constructor = CONSTRUCTORS.get(type);
+    this.factory = FACTORIES.get(type);
   }
 
   private static long offsetOf(Class<?> type, String field) {
@@ -110,21 +107,6 @@ final class JavaRecordCodec extends Serializer<Object> {
       return UnsafeApi.objectFieldOffset(type.getDeclaredField(field));
     } catch (NoSuchFieldException e) {
       throw new SerializationException("cannot access the components of " + type.getName(), e);
-    }
-  }
-
-  private static MethodHandle canonicalConstructor(Class<?> type) {
-    Class<?>[] parameters =
-        Arrays.stream(type.getRecordComponents())
-            .map(RecordComponent::getType)
-            .toArray(Class<?>[]::new);
-    try {
-      return MethodHandles.privateLookupIn(type, MethodHandles.lookup())
-          .unreflectConstructor(type.getDeclaredConstructor(parameters))
-          .asSpreader(Object[].class, parameters.length)
-          .asType(MethodType.methodType(Object.class, Object[].class));
-    } catch (ReflectiveOperationException e) {
-      throw new SerializationException("cannot access the constructor of " + type.getName(), e);
     }
   }
 
@@ -336,7 +318,7 @@ final class JavaRecordCodec extends Serializer<Object> {
           };
     }
     try {
-      return (Object) constructor.invokeExact(args);
+      return factory.newRecord(args);
     } catch (Throwable e) {
       throw new SerializationException("the bytes are not a valid " + type.getName(), e);
     }

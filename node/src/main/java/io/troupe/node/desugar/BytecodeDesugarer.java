@@ -20,19 +20,25 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Rewrites the classes of Troupe, Pekko and picocli in a jar, and its reference.conf, in place. */
+/**
+ * Rewrites the classes of Troupe, Pekko, Scala and picocli in a jar, and its settings, in place.
+ */
 public final class BytecodeDesugarer {
+  private static final List<String> DEFAULT_SETTINGS =
+      List.of("reference.conf", "application.conf", "io/troupe/gateway/client/application.conf");
+
   private BytecodeDesugarer() {}
 
   /** Takes the path of the jar, which must also be on the class path. */
   public static void main(String[] args) throws IOException {
     try (FileSystem jar = FileSystems.newFileSystem(Path.of(args[0]))) {
       Map<String, byte[]> classes = new TreeMap<>();
-      for (String root : List.of("io/troupe", "org/apache/pekko", "picocli")) {
+      for (String root : List.of("io/troupe", "org/apache/pekko", "scala", "picocli")) {
         try (Stream<Path> files = Files.walk(jar.getPath(root))) {
           for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
             classes.put(file.toString(), Files.readAllBytes(file));
@@ -42,8 +48,10 @@ public final class BytecodeDesugarer {
       for (Map.Entry<String, byte[]> changed : rewrite(classes).entrySet()) {
         Files.write(jar.getPath(changed.getKey()), changed.getValue());
       }
-      Path defaults = jar.getPath("reference.conf");
-      Files.writeString(defaults, withoutComments(Files.readString(defaults)));
+      for (String name : DEFAULT_SETTINGS) {
+        Path defaults = jar.getPath(name);
+        Files.writeString(defaults, withoutComments(Files.readString(defaults)));
+      }
     }
   }
 
@@ -59,7 +67,7 @@ public final class BytecodeDesugarer {
             .filter(line -> !line.isEmpty() && !line.startsWith("#"))
             .collect(Collectors.joining("\n", "", "\n"));
     if (!ConfigFactory.parseString(shortened).equals(ConfigFactory.parseString(hocon))) {
-      throw new IllegalStateException("reference.conf has a string with several lines");
+      throw new IllegalStateException("a default setting is a string with several lines");
     }
     return shortened;
   }
@@ -84,8 +92,12 @@ public final class BytecodeDesugarer {
             changed.put(path, withStackMaps(format, model));
             return;
           }
-          InvokeDynamicRewriter rewriter = new InvokeDynamicRewriter(model);
+          InvokeDynamicRewriter rewriter =
+              new InvokeDynamicRewriter(
+                  model, type -> Optional.ofNullable(classes.get(pathOf(type))).map(format::parse));
           rewriter.rewrite(format).ifPresent(rewritten -> changed.put(path, rewritten));
+          RecordFactoryGenerator.rewrite(format, format.parse(changed.getOrDefault(path, bytes)))
+              .ifPresent(rewritten -> changed.put(path, rewritten));
           for (LambdaClassGenerator lambda : rewriter.lambdas()) {
             changed.put(pathOf(lambda.name()), lambda.build(format));
             lambda

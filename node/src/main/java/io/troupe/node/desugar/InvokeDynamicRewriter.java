@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Replaces the {@code invokedynamic} instructions of one class, each with a call of a static method
@@ -34,10 +35,13 @@ final class InvokeDynamicRewriter {
 
   private final ClassModel model;
   private final ClassDesc self;
+  private final Function<ClassDesc, Optional<ClassModel>> classes;
   private final List<LambdaClassGenerator> lambdas = new ArrayList<>();
   private final List<AddedMethod> methods = new ArrayList<>();
 
-  InvokeDynamicRewriter(ClassModel model) {
+  /** Creates a rewriter, which looks up the owners of lambda bodies in {@code classes}. */
+  InvokeDynamicRewriter(ClassModel model, Function<ClassDesc, Optional<ClassModel>> classes) {
+    this.classes = classes;
     this.model = model;
     this.self = model.thisClass().asSymbol();
   }
@@ -93,7 +97,7 @@ final class InvokeDynamicRewriter {
 
   private boolean replaceLambda(CodeBuilder code, InvokeDynamicInstruction call) {
     boolean hasNest = model.majorVersion() >= ClassFile.JAVA_11_VERSION;
-    if (!LambdaClassGenerator.canReplace(call) || (!hasNest && !callsOwnPublicMethod(call))) {
+    if (!LambdaClassGenerator.canReplace(call) || (!hasNest && !callsPublicMethod(call))) {
       return false;
     }
     ClassDesc nestHost =
@@ -106,16 +110,20 @@ final class InvokeDynamicRewriter {
     return true;
   }
 
-  /** True for the lambdas of Scala, whose class files are too old for nests. */
-  private boolean callsOwnPublicMethod(InvokeDynamicInstruction call) {
+  /**
+   * True for the lambdas of Scala, whose class files are too old for nests. Its compiler also
+   * inlines those of other classes.
+   */
+  private boolean callsPublicMethod(InvokeDynamicInstruction call) {
     DirectMethodHandleDesc target = (DirectMethodHandleDesc) call.bootstrapArgs().get(1);
-    return target.owner().equals(self)
-        && model.methods().stream()
-            .anyMatch(
-                m ->
-                    m.methodName().equalsString(target.methodName())
-                        && m.methodType().equalsString(target.lookupDescriptor())
-                        && m.flags().has(AccessFlag.PUBLIC));
+    return classes.apply(target.owner()).stream()
+        .filter(owner -> owner.flags().has(AccessFlag.PUBLIC) || target.owner().equals(self))
+        .flatMap(owner -> owner.methods().stream())
+        .anyMatch(
+            m ->
+                m.methodName().equalsString(target.methodName())
+                    && m.methodType().equalsString(target.lookupDescriptor())
+                    && m.flags().has(AccessFlag.PUBLIC));
   }
 
   private boolean callAdded(

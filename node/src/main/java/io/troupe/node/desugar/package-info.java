@@ -7,8 +7,9 @@
  * handles themselves have to be generated and compiled. Most of a request's path stays in that
  * state for the first minutes of a process. The AOT cache holds no serializable lambdas, so a node
  * would also generate a thousand of Pekko's at every start. For that cache, the step also upgrades
- * picocli's class files. It removes the comments from {@code reference.conf}. Start reading at
- * {@link io.troupe.node.desugar.BytecodeDesugarer}.
+ * picocli's class files. It gives each record a factory method for the serializer, and removes the
+ * comments from the default settings. Start reading at {@link
+ * io.troupe.node.desugar.BytecodeDesugarer}.
  */
 @NullMarked
 package io.troupe.node.desugar;

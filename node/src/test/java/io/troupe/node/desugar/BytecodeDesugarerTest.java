@@ -3,6 +3,7 @@ package io.troupe.node.desugar;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.serialization.RecordFactory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Serializable;
@@ -55,6 +56,15 @@ final class BytecodeDesugarerTest {
     return className.replace('.', '/') + ".class";
   }
 
+  private static Stream<String> dynamicCallsIn(byte[] classFile) {
+    return ClassFile.of().parse(classFile).methods().stream()
+        .filter(method -> !method.methodName().equalsString("$deserializeLambda$"))
+        .flatMap(method -> method.code().stream())
+        .flatMap(code -> code.elementStream())
+        .filter(InvokeDynamicInstruction.class::isInstance)
+        .map(call -> ((InvokeDynamicInstruction) call).name().stringValue());
+  }
+
   @Test
   void removesCommentLinesButKeepsHashSignsInValues() {
     String hocon = "# about a\na {\n  # about b\n\n  b = \"#1\"\n}\n";
@@ -78,16 +88,31 @@ final class BytecodeDesugarerTest {
 
   @Test
   void onlyCallsThatBuildTextStayDynamic() {
-    Stream<String> left =
-        classes.values().stream()
-            .flatMap(bytes -> ClassFile.of().parse(bytes).methods().stream())
-            .filter(method -> !method.methodName().equalsString("$deserializeLambda$"))
-            .flatMap(method -> method.code().stream())
-            .flatMap(code -> code.elementStream())
-            .filter(InvokeDynamicInstruction.class::isInstance)
-            .map(call -> ((InvokeDynamicInstruction) call).name().stringValue());
+    Stream<String> left = classes.values().stream().flatMap(BytecodeDesugarerTest::dynamicCallsIn);
 
     assertThat(left).isSubsetOf("toString", "makeConcatWithConstants");
+  }
+
+  @Test
+  void aRecordBecomesItsOwnFactoryAndKeepsItsInterfaces() throws Throwable {
+    Class<?> type = rewritten().loadClass(DesugarSamples.class.getName() + "$Checked");
+
+    RecordFactory factory = RecordFactory.of(type);
+
+    assertThat(factory).isInstanceOf(type).isInstanceOf(Serializable.class);
+    assertThat(factory.newRecord(new Object[] {"a"})).hasToString("Checked[name=a]");
+  }
+
+  @Test
+  void replacesALambdaThatScalaInlinedFromAnotherClass()
+      throws IOException, ClassNotFoundException {
+    String inliner = "org.apache.pekko.actor.typed.internal.Supervisor$";
+    add(Class.forName(inliner));
+    add(Class.forName("org.apache.pekko.actor.typed.internal.InterceptorImpl$"));
+
+    classes.putAll(BytecodeDesugarer.rewrite(classes));
+
+    assertThat(dynamicCallsIn(Objects.requireNonNull(classes.get(pathOf(inliner))))).isEmpty();
   }
 
   @Test

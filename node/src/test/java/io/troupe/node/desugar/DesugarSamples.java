@@ -1,5 +1,6 @@
 package io.troupe.node.desugar;
 
+import io.troupe.actors.serialization.RecordFactory;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,12 +17,20 @@ import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Computes values with each form of lambda, record method and pattern switch. */
+/** Computes values with each form of lambda, record method, record factory and pattern switch. */
 public final class DesugarSamples implements Supplier<List<Object>> {
   private record Mixed(
       boolean z, byte b, char c, short s, int i, long j, float f, double d, @Nullable Object o) {}
 
   private record Empty() {}
+
+  private record Checked(String name) implements Serializable {
+    Checked {
+      if (name.isEmpty()) {
+        throw new IllegalArgumentException("no name");
+      }
+    }
+  }
 
   private interface Text {
     String get();
@@ -109,6 +118,19 @@ public final class DesugarSamples implements Supplier<List<Object>> {
     for (Object one : all) {
       results.add(one.hashCode());
       results.add(all.stream().map(one::equals).toList());
+    }
+    created(Empty.class);
+    created(Mixed.class, true, (byte) -1, 'c', (short) -2, -3, Long.MIN_VALUE, 0.5f, -0d, "text");
+    created(Checked.class, "name");
+    created(Checked.class, "");
+    created(Checked.class, 1);
+  }
+
+  private void created(Class<?> type, Object... components) {
+    try {
+      results.add(RecordFactory.of(type).newRecord(components).toString());
+    } catch (Throwable refusal) {
+      results.add(refusal.getClass());
     }
   }
 
