@@ -19,6 +19,7 @@ final class JvmCommandLine {
           "--sun-misc-unsafe-memory-access=allow",
           "--enable-native-access=ALL-UNNAMED",
           "-XX:+UseSerialGC",
+          "-Djdk.reflect.useNativeAccessorOnly=true",
           "-XX:FreqInlineSize=50",
           "-XX:MaxTenuringThreshold=1",
           "-XX:+PerfDisableSharedMem",
@@ -85,13 +86,11 @@ final class JvmCommandLine {
               "-XX:Tier2ProfileDelayFactor=50",
               "-XX:Tier4InvocationThreshold=2000",
               "-XX:C1MaxInlineSize=10",
-              "-XX:Tier2InvokeNotifyFreqLog=8",
-              "-cp",
-              jar.get().toString(),
-              "io.troupe.node.Main"));
-    } else {
-      words.addAll(List.of("-cp", classPath, "io.troupe.node.Main"));
+              "-XX:TieredOldPercentage=10000000",
+              "-XX:TieredCompileTaskTimeout=20"));
     }
+    String usedClassPath = cache.isPresent() ? jar.orElseThrow().toString() : classPath;
+    words.addAll(List.of("-cp", usedClassPath, "io.troupe.node.Main"));
     return words;
   }
 

@@ -33,7 +33,9 @@ public final class CompilerThreadPriority {
    */
   private static final int MAX_PROCESSORS = 3;
 
-  private static final int CIPHER_CALLS = 2_000;
+  /** The JVM optimizes a method of its training after 2,048 calls. */
+  private static final int CIPHER_CALLS = 2_500;
+
   private static final int PRIO_PROCESS = 0;
   private static final int SCHED_BATCH = 3;
 

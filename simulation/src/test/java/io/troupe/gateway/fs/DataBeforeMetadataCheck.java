@@ -7,14 +7,16 @@ import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.testkit.SimEventLoop;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /**
  * Checks that a client sends the name and size of a new file only after an OSD has acknowledged
- * data of it, or together with its unlink. Programs could see a violation only after a fault that
- * releases the product from its other promises, so this watches the messages before the first
- * fault.
+ * data of it, or together with the unlink of its last name. Programs could see a violation only
+ * after a fault that releases the product from its other promises, so this watches the messages
+ * before the first fault.
  */
 final class DataBeforeMetadataCheck {
   private final Set<Long> acknowledged = new HashSet<>();
@@ -35,12 +37,7 @@ final class DataBeforeMetadataCheck {
             VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.Repeatable asked)
         && asked instanceof VolumeCommand.HandOver batch) {
       Set<Long> created = new HashSet<>();
-      Set<Long> unlinked = new HashSet<>();
-      for (BufferedMetadataChange change : batch.changes()) {
-        if (change instanceof BufferedMetadataChange.Unlink unlink) {
-          unlinked.add(unlink.inode());
-        }
-      }
+      Set<Long> deleted = deletedBy(batch);
       for (BufferedMetadataChange change : batch.changes()) {
         if (change instanceof BufferedMetadataChange.Make made) {
           created.add(made.inode());
@@ -48,12 +45,26 @@ final class DataBeforeMetadataCheck {
             && report.sizeBytes() > report.gaplessFrom().orElse(0L) // else it ends in a hole
             && report.truncateEpoch() == 0
             && created.contains(report.inode())
-            && !unlinked.contains(report.inode())
+            && !deleted.contains(report.inode())
             && !acknowledged.contains(report.inode())) {
           // In an event of its own, because the caller's future would swallow the failure.
           events.after(Duration.ZERO, () -> fail("no OSD has the data of " + report));
         }
       }
     }
+  }
+
+  /** The files that the batch unlinks more often than it links them. */
+  private static Set<Long> deletedBy(VolumeCommand.HandOver batch) {
+    Map<Long, Integer> addedNames = new HashMap<>();
+    for (BufferedMetadataChange change : batch.changes()) {
+      if (change instanceof BufferedMetadataChange.Link link) {
+        addedNames.merge(link.inode(), 1, Integer::sum);
+      } else if (change instanceof BufferedMetadataChange.Unlink unlink) {
+        addedNames.merge(unlink.inode(), -1, Integer::sum);
+      }
+    }
+    addedNames.values().removeIf(count -> count >= 0);
+    return addedNames.keySet();
   }
 }
