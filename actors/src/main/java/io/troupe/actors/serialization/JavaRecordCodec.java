@@ -50,7 +50,7 @@ final class JavaRecordCodec extends Serializer<Object> {
   /** The size of a length prefix that fits the largest record. */
   private static final int MAX_LENGTH_BYTES = 4;
 
-  /** Shared by all Kryo instances, so that the JVM compiles each factory once. */
+  /** Shared by all Kryo instances, so that the JVM compiles each method handle once. */
   private static final ClassValue<RecordFactory> FACTORIES =
       new ClassValue<>() {
         @Override

@@ -111,8 +111,8 @@ final class InvokeDynamicRewriter {
   }
 
   /**
-   * True for the lambdas of Scala, whose class files are too old for nests. Its compiler also
-   * inlines those of other classes.
+   * True for the lambdas of Scala, whose class files are too old for nests. The Scala compiler may
+   * inline a call site into another class, so the body can have another owner.
    */
   private boolean callsPublicMethod(InvokeDynamicInstruction call) {
     DirectMethodHandleDesc target = (DirectMethodHandleDesc) call.bootstrapArgs().get(1);

@@ -119,6 +119,7 @@ public final class DesugarSamples implements Supplier<List<Object>> {
       results.add(one.hashCode());
       results.add(all.stream().map(one::equals).toList());
     }
+    results.add(new Checked("name").toString());
     created(Empty.class);
     created(Mixed.class, true, (byte) -1, 'c', (short) -2, -3, Long.MIN_VALUE, 0.5f, -0d, "text");
     created(Checked.class, "name");

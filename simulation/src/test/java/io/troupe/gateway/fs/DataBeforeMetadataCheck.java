@@ -14,7 +14,7 @@ import java.util.Set;
 
 /**
  * Checks that a client sends the name and size of a new file only after an OSD has acknowledged
- * data of it, or together with the unlink of its last name. Programs could see a violation only
+ * data of it, or together with the removal of its last name. Programs could see a violation only
  * after a fault that releases the product from its other promises, so this watches the messages
  * before the first fault.
  */
@@ -54,7 +54,7 @@ final class DataBeforeMetadataCheck {
     }
   }
 
-  /** The files that the batch unlinks more often than it links them. */
+  /** The files from which the batch removes more names than it links to them. */
   private static Set<Long> deletedBy(VolumeCommand.HandOver batch) {
     Map<Long, Integer> addedNames = new HashMap<>();
     for (BufferedMetadataChange change : batch.changes()) {
@@ -62,6 +62,8 @@ final class DataBeforeMetadataCheck {
         addedNames.merge(link.inode(), 1, Integer::sum);
       } else if (change instanceof BufferedMetadataChange.Unlink unlink) {
         addedNames.merge(unlink.inode(), -1, Integer::sum);
+      } else if (change instanceof BufferedMetadataChange.Rename rename) {
+        addedNames.merge(rename.replaced(), -1, Integer::sum);
       }
     }
     addedNames.values().removeIf(count -> count >= 0);
