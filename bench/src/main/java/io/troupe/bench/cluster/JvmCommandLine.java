@@ -74,7 +74,7 @@ final class JvmCommandLine {
         words.addAll(LONG_LIVED);
       }
       if (List.of("mount", "up").contains(subcommand)) {
-        words.add("-XX:Tier0InvokeNotifyFreqLog=4");
+        words.addAll(List.of("-XX:Tier0InvokeNotifyFreqLog=4", "-XX:Tier2InvokeNotifyFreqLog=8"));
       }
       words.addAll(
           List.of(
