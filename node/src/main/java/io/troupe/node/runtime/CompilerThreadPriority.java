@@ -33,7 +33,7 @@ public final class CompilerThreadPriority {
    */
   private static final int MAX_PROCESSORS = 3;
 
-  /** With the AOT cache, a node optimizes after 2,048 calls ({@code Tier2InvokeNotifyFreqLog}). */
+  /** A node optimizes after 2,048 calls, the default of {@code Tier2InvokeNotifyFreqLog}. */
   private static final int CIPHER_CALLS = 2_500;
 
   private static final int PRIO_PROCESS = 0;

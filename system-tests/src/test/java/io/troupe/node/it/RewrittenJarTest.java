@@ -1,6 +1,8 @@
 package io.troupe.node.it;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.troupe.actors.serialization.RecordFactory;
 import java.io.IOException;
@@ -18,20 +20,13 @@ final class RewrittenJarTest {
   @Test
   void theJvmVerifiesEveryClassAndEveryRecordIsAFactory()
       throws IOException, ClassNotFoundException {
-    Path jar =
-        Path.of(
-            ShellRunner.run(Path.of(".."), "TROUPE_BUILD=no TROUPE_PRINT_JAR=node bin/troupe")
-                .strip());
+    assumeFalse(TroupeProcess.JAR.isEmpty(), "the tests run without the jar");
     List<Class<?>> records = new ArrayList<>();
 
     try (URLClassLoader loader =
-        new URLClassLoader(new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
-      for (String name : rewrittenClasses(jar)) {
-        Class<?> type = Class.forName(name, false, loader);
-        var unused = type.getDeclaredConstructors(); // links the class, which verifies it
-        if (type.isRecord()) {
-          records.add(type);
-        }
+        new URLClassLoader(new URL[] {Path.of(TroupeProcess.JAR).toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+      for (String name : rewrittenClasses()) {
+        verified(name, loader).filter(Class::isRecord).ifPresent(records::add);
       }
 
       Class<?> factory = loader.loadClass(RecordFactory.class.getName());
@@ -39,12 +34,23 @@ final class RewrittenJarTest {
     }
   }
 
-  /** Omits Pekko, parts of which need optional libraries. */
-  private static List<String> rewrittenClasses(Path jar) throws IOException {
-    try (ZipFile zip = new ZipFile(jar.toFile())) {
+  /** Empty for a class of Pekko that needs an optional library. */
+  private static Optional<Class<?>> verified(String name, ClassLoader loader) throws ClassNotFoundException {
+    try {
+      Class<?> type = Class.forName(name, false, loader);
+      var unused = type.getDeclaredConstructors(); // links the class, which verifies it
+      return Optional.of(type);
+    } catch (NoClassDefFoundError missing) {
+      assertThat(name).as("a class that needs %s", missing).startsWith("org.apache.pekko.");
+      return Optional.empty();
+    }
+  }
+
+  private static List<String> rewrittenClasses() throws IOException {
+    try (ZipFile zip = new ZipFile(TroupeProcess.JAR)) {
       return zip.stream()
           .map(ZipEntry::getName)
-          .filter(path -> path.matches("(io/troupe|scala)/.*\\.class"))
+          .filter(path -> path.matches("(io/troupe|org/apache/pekko|scala|picocli)/.*\\.class"))
           .map(path -> path.replaceFirst("\\.class$", "").replace('/', '.'))
           .toList();
     }
