@@ -1,6 +1,5 @@
 package io.troupe.node.it;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
@@ -11,6 +10,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
@@ -24,7 +24,9 @@ final class RewrittenJarTest {
     List<Class<?>> records = new ArrayList<>();
 
     try (URLClassLoader loader =
-        new URLClassLoader(new URL[] {Path.of(TroupeProcess.JAR).toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+        new URLClassLoader(
+            new URL[] {Path.of(TroupeProcess.JAR).toUri().toURL()},
+            ClassLoader.getPlatformClassLoader())) {
       for (String name : rewrittenClasses()) {
         verified(name, loader).filter(Class::isRecord).ifPresent(records::add);
       }
@@ -35,7 +37,8 @@ final class RewrittenJarTest {
   }
 
   /** Empty for a class of Pekko that needs an optional library. */
-  private static Optional<Class<?>> verified(String name, ClassLoader loader) throws ClassNotFoundException {
+  private static Optional<Class<?>> verified(String name, ClassLoader loader)
+      throws ClassNotFoundException {
     try {
       Class<?> type = Class.forName(name, false, loader);
       var unused = type.getDeclaredConstructors(); // links the class, which verifies it
