@@ -62,8 +62,6 @@ final class DataBeforeMetadataCheck {
         addedNames.merge(link.inode(), 1, Integer::sum);
       } else if (change instanceof BufferedMetadataChange.Unlink unlink) {
         addedNames.merge(unlink.inode(), -1, Integer::sum);
-      } else if (change instanceof BufferedMetadataChange.Rename rename) {
-        addedNames.merge(rename.replaced(), -1, Integer::sum);
       }
     }
     addedNames.values().removeIf(count -> count >= 0);
