@@ -61,7 +61,11 @@ final class GroupMemberActor {
     /** The number of groups that the node is a member of. */
     int groupCount();
 
-    void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message);
+    void send(
+        GroupMemberId from,
+        GroupMemberId to,
+        ReplicationGroupMessage message,
+        long replicatedToAll);
 
     /** Announces this member as a learner. */
     void announce(List<NodeId> to, MembershipChangePlan.Learner self, int percent);
@@ -250,11 +254,13 @@ final class GroupMemberActor {
       case GroupMemberActorMessage.PeerMessage(
               GroupMemberId from,
               GroupMemberId to,
-              ReplicationGroupMessage message) -> {
+              ReplicationGroupMessage message,
+              long replicatedToAll) -> {
         // A node that left and rejoined is a new member, without the old one's promises.
         if (a != null && to.equals(a.self())) {
           if (message instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage.Append _)) {
             failoverLog.masterActive();
+            a.member().onReplicatedToAll(replicatedToAll);
           }
           a.member().received(from, message);
         }
@@ -578,7 +584,8 @@ final class GroupMemberActor {
 
     @Override
     public void send(GroupMemberId to, ReplicationGroupMessage message) {
-      nodeContext.send(self, to, message);
+      RunningMember a = running;
+      nodeContext.send(self, to, message, a == null ? 0 : a.member().replicatedToAll());
     }
 
     @Override

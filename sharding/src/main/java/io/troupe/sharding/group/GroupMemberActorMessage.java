@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** A node-local message to the actor of one group member. */
 sealed interface GroupMemberActorMessage {
-  record PeerMessage(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message)
+  record PeerMessage(
+      GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message, long replicatedToAll)
       implements GroupMemberActorMessage {}
 
   /** The known current members and the desired members. */

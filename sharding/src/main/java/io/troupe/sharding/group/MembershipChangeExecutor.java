@@ -138,6 +138,7 @@ final class MembershipChangeExecutor {
       Optional<Consumer<NodeId>> beforeHandOver,
       long nowNanos) {
     VoterConfiguration now = member.committedMembership();
+    member.setMembershipSettled(isDone(now));
     announcements
         .values()
         .removeIf(

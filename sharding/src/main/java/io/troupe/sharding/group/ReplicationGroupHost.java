@@ -206,7 +206,9 @@ public final class ReplicationGroupHost {
           routes.onReceived(e);
           ActorRef<GroupMemberActorMessage> member = members.get(e.group());
           if (member != null) {
-            member.tell(new GroupMemberActorMessage.PeerMessage(e.from(), e.to(), e.message()));
+            member.tell(
+                new GroupMemberActorMessage.PeerMessage(
+                    e.from(), e.to(), e.message(), e.replicatedToAll()));
           }
         }
         // Until its eviction, a fenced node must not become a learner or attract requests.
@@ -312,10 +314,15 @@ public final class ReplicationGroupHost {
         }
 
         @Override
-        public void send(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {
+        public void send(
+            GroupMemberId from,
+            GroupMemberId to,
+            ReplicationGroupMessage message,
+            long replicatedToAll) {
           routes.sendEnvelope(
               ReplicationGroupSpec.node(to),
-              new ReplicationGroupHostMessage.Envelope(spec.id(), from, to, message));
+              new ReplicationGroupHostMessage.Envelope(
+                  spec.id(), from, to, message, replicatedToAll));
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.troupe.sharding.group;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.ReplicationGroupId;
@@ -12,12 +13,17 @@ import java.util.concurrent.CompletableFuture;
 
 /** A message to the actor that hosts a node's groups. */
 sealed interface ReplicationGroupHostMessage {
-  /** A message between two members. */
+  /**
+   * A message between two members.
+   *
+   * @param replicatedToAll the index up to which the sender knows all members to have the log
+   */
   record Envelope(
       ReplicationGroupId group,
       GroupMemberId from,
       GroupMemberId to,
-      ReplicationGroupMessage message)
+      ReplicationGroupMessage message,
+      @AddedInLaterRelease long replicatedToAll)
       implements ReplicationGroupHostMessage, KryoSerializable {}
 
   /**

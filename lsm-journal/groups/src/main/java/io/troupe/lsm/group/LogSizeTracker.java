@@ -11,8 +11,11 @@ final class LogSizeTracker {
   /** The approximate number of buckets that make up the retention limit. */
   private static final int BUCKETS = 8;
 
+  /** Each trim costs a commit and a range tombstone, so it must free this much. */
+  private static final long MIN_TRIM_BYTES = 1 << 20;
+
   private static final class Bucket {
-    final long first;
+    long first;
     long last;
     long bytes;
 
@@ -23,6 +26,11 @@ final class LogSizeTracker {
 
     long entries() {
       return last - first + 1;
+    }
+
+    /** Assumes that the entries have equal sizes. */
+    long bytesUpTo(long index) {
+      return bytes * Math.clamp(index - first + 1, 0, entries()) / entries();
     }
   }
 
@@ -57,8 +65,7 @@ final class LogSizeTracker {
       if (bucket.first >= from) {
         buckets.removeLast();
       } else {
-        // Assume that the bucket's entries have equal sizes.
-        bucket.bytes = bucket.bytes * (from - bucket.first) / bucket.entries();
+        bucket.bytes = bucket.bytesUpTo(from - 1);
         bucket.last = from - 1;
       }
     }
@@ -69,6 +76,20 @@ final class LogSizeTracker {
     while (!buckets.isEmpty() && buckets.getFirst().last <= upTo) {
       buckets.removeFirst();
     }
+    Bucket oldest = buckets.peekFirst();
+    if (oldest != null && oldest.first <= upTo) {
+      oldest.bytes -= oldest.bytesUpTo(upTo);
+      oldest.first = upTo + 1;
+    }
+  }
+
+  /** Whether the entries up to the index are large enough for a trim. */
+  boolean isWorthTrimming(long upTo) {
+    long bytes = 0;
+    for (Bucket bucket : buckets) {
+      bytes += bucket.bytesUpTo(upTo);
+    }
+    return bytes >= Math.min(MIN_TRIM_BYTES, Math.max(1, limits.bytes() / 2));
   }
 
   long bytes() {

@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Trims applied entries when the log exceeds its retention limits. A master keeps those that a
- * member lacks until the log is as large as the state, which is then cheaper to copy.
+ * Trims applied entries. Those that all members have go at once, usually before the store has
+ * flushed them to a table. The others stay until the log exceeds its retention limits, and on a
+ * master until the log is as large as the state, which is then cheaper to copy.
  */
 final class LogTrimmer {
 
@@ -34,6 +35,11 @@ final class LogTrimmer {
 
   private long recheckAt;
 
+  /** What a master last reported as {@link #replicatedToAll}. */
+  private long reportedByMaster;
+
+  private boolean isMembershipSettled;
+
   LogTrimmer(
       ReplicatedLogStore log,
       LogSizeTracker sizes,
@@ -55,6 +61,20 @@ final class LogTrimmer {
     sizes.limitBytes(bytes);
   }
 
+  long replicatedToAll() {
+    return core.replicatedToAll()
+        .map(index -> isMembershipSettled ? index : 0)
+        .orElse(reportedByMaster);
+  }
+
+  void setMembershipSettled(boolean isSettled) {
+    isMembershipSettled = isSettled;
+  }
+
+  void onReplicatedToAll(long index) {
+    reportedByMaster = index;
+  }
+
   /** Trims the log if necessary, after the entries up to the index were applied. */
   void applied(long index) {
     if (!committer.isIdle() || index < recheckAt) {
@@ -68,6 +88,10 @@ final class LogTrimmer {
         && sizes.bytes() < stateBytes.getAsLong()) {
       dropped = sizes.droppable(neededAfter());
       recheckAt = index + RECHECK_ENTRIES;
+    }
+    long unneeded = Math.min(upTo, replicatedToAll());
+    if (unneeded > dropped && sizes.isWorthTrimming(unneeded)) {
+      dropped = unneeded;
     }
     if (dropped <= core.base().index()) {
       return;

@@ -75,7 +75,10 @@ final class LogWriteQueue {
   }
 
   void entries(ReplicatedLogAction.PersistEntries effect) {
-    long size = effect.entries().stream().mapToLong(LogEntryFormat::bytes).sum();
+    long size = 0;
+    for (ReplicatedLogEntry entry : effect.entries()) {
+      size += LogEntryFormat.bytes(entry);
+    }
     bytes += size;
     queue.add(new Entries(effect.ticket(), effect.truncateFrom(), effect.entries(), size));
     writeNextBatch();

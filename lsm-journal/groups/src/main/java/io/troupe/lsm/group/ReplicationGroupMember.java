@@ -194,6 +194,14 @@ public final class ReplicationGroupMember implements AutoCloseable {
         });
   }
 
+  /**
+   * Passes on the master's {@link #replicatedToAll}, so that this member can trim its log early. A
+   * wrong index can only cause a snapshot, because no unapplied entry is trimmed.
+   */
+  public void onReplicatedToAll(long index) {
+    trim.onReplicatedToAll(index);
+  }
+
   /** Advances time. Must be called at least once per retry interval of the log. */
   public void tick() {
     guarded(
@@ -246,6 +254,14 @@ public final class ReplicationGroupMember implements AutoCloseable {
    */
   public void setLearner(GroupMemberId member, boolean wanted) {
     guarded(() -> input(new ReplicatedLogInput.Learner(member, wanted)));
+  }
+
+  /**
+   * Tells a serving member whether the voters are the desired members. Until then it does not trim
+   * its log early, because a learner that it does not know may need the entries.
+   */
+  public void setMembershipSettled(boolean isSettled) {
+    trim.setMembershipSettled(isSettled);
   }
 
   /** Hands over to another member if possible, because this one cannot read all of its state. */
@@ -344,6 +360,11 @@ public final class ReplicationGroupMember implements AutoCloseable {
   /** The index of the last entry applied to the group's ranges. */
   public long applied() {
     return applier.applied().index();
+  }
+
+  /** The index up to which all members have the log, as far as this member knows. */
+  public long replicatedToAll() {
+    return trim.replicatedToAll();
   }
 
   /** Proposals that are neither applied nor refused. */
@@ -588,6 +609,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
   }
 
   private void stopServing() {
+    trim.setMembershipSettled(false);
     pendingProposalTable.failUncommitted(
         core.committed(),
         new ProposalException(

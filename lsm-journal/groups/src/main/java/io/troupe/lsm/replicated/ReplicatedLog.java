@@ -218,6 +218,11 @@ public final class ReplicatedLog {
     return master == null ? Optional.empty() : master.matchIndex(member);
   }
 
+  /** The index up to which all members have the log; empty unless this member is master. */
+  public Optional<Long> replicatedToAll() {
+    return master == null ? Optional.empty() : Optional.of(master.replicatedToAll());
+  }
+
   /** Whether a snapshot at the position is ahead of the commit index. */
   public boolean wantsSnapshot(LogPosition position) {
     return position.index() > state.committed();

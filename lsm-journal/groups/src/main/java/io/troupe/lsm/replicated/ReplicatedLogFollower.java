@@ -131,6 +131,9 @@ final class ReplicatedLogFollower {
     if (append.epoch() > state.promised()) {
       promise(from, append.epoch());
     }
+    if (contradictsTrimmedEntries(append)) {
+      return;
+    }
     recordContact(from);
     masterCommitted = append.committed();
     if (masterEpoch != append.epoch()) {
@@ -157,6 +160,28 @@ final class ReplicatedLogFollower {
     if (state.durable() >= matchIndex) {
       acknowledge();
     }
+  }
+
+  /**
+   * Whether the master has an entry of a later epoch in the place of a trimmed one. That master is
+   * stale, or was elected by repaired members that have lost committed entries.
+   *
+   * @throws IllegalStateException if the master has committed that entry
+   */
+  private boolean contradictsTrimmedEntries(LogReplicationMessage.Append append) {
+    LogPosition base = state.logSummary.base();
+    LogPosition newest = append.after();
+    for (ReplicatedLogEntry entry : append.entries()) {
+      if (entry.index() <= base.index()) {
+        newest = entry.position();
+      }
+    }
+    boolean contradicts = newest.index() <= base.index() && newest.epoch() > base.epoch();
+    if (contradicts && newest.index() <= append.committed()) {
+      throw new IllegalStateException(
+          "the master has committed " + newest + ", but " + state.self + " has applied " + base);
+    }
+    return contradicts;
   }
 
   void onFetch(GroupMemberId from, LogReplicationMessage.Fetch fetch) {

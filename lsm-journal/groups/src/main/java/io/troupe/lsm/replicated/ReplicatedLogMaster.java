@@ -1,5 +1,6 @@
 package io.troupe.lsm.replicated;
 
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -70,6 +71,15 @@ final class ReplicatedLogMaster {
   /** The index up to which a member's log matches; empty if it is not a follower. */
   Optional<Long> matchIndex(GroupMemberId member) {
     return Optional.ofNullable(followers.get(member)).map(progress -> progress.match);
+  }
+
+  /** The index up to which all followers have the log, including the learners. */
+  long replicatedToAll() {
+    long index = state.committed();
+    for (FollowerProgress progress : followers.values()) {
+      index = Math.min(index, progress.match);
+    }
+    return index;
   }
 
   void onPropose(ReplicatedLogEntry.Content content, long now) {
@@ -465,11 +475,13 @@ final class ReplicatedLogMaster {
 
   /** The highest index on a majority of the voters, given this member's own index. */
   private long quorumIndex(long own) {
-    long[] matches =
-        state.logSummary.membership().voters().stream()
-            .mapToLong(voter -> voter.equals(state.self) ? own : matchIndex(voter).orElse(0L))
-            .sorted()
-            .toArray();
+    Set<GroupMemberId> voters = state.logSummary.membership().voters();
+    long[] matches = new long[voters.size()];
+    int count = 0;
+    for (GroupMemberId voter : voters) {
+      matches[count++] = voter.equals(state.self) ? own : matchIndex(voter).orElse(0L);
+    }
+    Arrays.sort(matches);
     return matches[(matches.length - 1) / 2];
   }
 

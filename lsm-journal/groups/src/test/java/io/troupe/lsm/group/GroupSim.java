@@ -3,6 +3,7 @@ package io.troupe.lsm.group;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.replicated.GroupMemberId;
 import io.troupe.lsm.replicated.LogPosition;
+import io.troupe.lsm.replicated.LogReplicationMessage;
 import io.troupe.lsm.replicated.LogReplicationSettings;
 import io.troupe.lsm.replicated.VoterConfiguration;
 import java.io.IOException;
@@ -32,7 +33,11 @@ final class GroupSim implements GroupSimNode.Environment {
   /** In steps; ten steps are one retry interval. */
   private static final int MAX_FAILOVER_STEPS = 3_000;
 
-  private record Envelope(GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message) {}
+  private record Envelope(
+      GroupMemberId from,
+      GroupMemberId to,
+      ReplicationGroupMessage message,
+      long replicatedToAll) {}
 
   private final Random random;
   private final ReferenceLogModel model = new ReferenceLogModel();
@@ -115,7 +120,9 @@ final class GroupSim implements GroupSimNode.Environment {
     if (network.size() >= MAX_MESSAGES) {
       network.remove(random.nextInt(network.size()));
     }
-    network.add(new Envelope(from, to, message));
+    GroupSimNode sender = Objects.requireNonNull(byId.get(from));
+    network.add(
+        new Envelope(from, to, message, sender.isUp() ? sender.member().replicatedToAll() : 0));
   }
 
   @Override
@@ -364,6 +371,10 @@ final class GroupSim implements GroupSimNode.Environment {
     }
     GroupSimNode to = Objects.requireNonNull(byId.get(envelope.to()));
     if (to.isUp() && !cutOff.contains(envelope.to()) && !cutOff.contains(envelope.from())) {
+      if (envelope.message()
+          instanceof ReplicationGroupMessage.OfLog(LogReplicationMessage.Append _)) {
+        to.member().onReplicatedToAll(envelope.replicatedToAll());
+      }
       to.member().received(envelope.from(), envelope.message());
     }
   }

@@ -308,6 +308,7 @@ final class GroupSimNode implements GroupMemberOutputListener {
 
   @Override
   public void serving(long epoch) {
+    member().setMembershipSettled(random.nextInt(4) != 0);
     if (truth.served(epoch)) {
       assertThat(member().applied())
           .as("%s serves in epoch %s", id, epoch)

@@ -232,4 +232,20 @@ class ReplicatedLogStoreTest {
     sizes.truncate(21);
     assertThat(sizes.droppable(1000)).isZero();
   }
+
+  @Test
+  void sizeTrackerForgetsThePartOfABucketThatWasDropped() {
+    var sizes = new LogSizeTracker(new LogRetentionLimits(100_000, 64 << 20));
+    for (int i = 1; i <= 40; i++) {
+      sizes.add(i, 64 << 10);
+    }
+    assertThat(sizes.isWorthTrimming(15)).isFalse();
+    assertThat(sizes.isWorthTrimming(16)).isTrue();
+
+    sizes.drop(16);
+
+    assertThat(sizes.bytes()).isEqualTo(24 * (64 << 10));
+    assertThat(sizes.isWorthTrimming(31)).isFalse();
+    assertThat(sizes.isWorthTrimming(32)).isTrue();
+  }
 }

@@ -1,12 +1,13 @@
 package io.troupe.lsm.replicated;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a member sends no reply in an epoch before its promise of that epoch is on disk. */
+/** Tests when a member acknowledges an append: never before its promise is on disk. */
 final class ReplicatedLogFollowerTest {
 
   private static final GroupMemberId MASTER = new GroupMemberId("a");
@@ -87,6 +88,39 @@ final class ReplicatedLogFollowerTest {
     assertThat(sent).isEmpty();
     persist();
     assertThat(sent).containsExactly(new LogReplicationMessage.Appended(EPOCH, 0, 0, true));
+  }
+
+  /** Receives entries 1 and 2 of the current epoch after it has trimmed those of another one. */
+  private void appendOverTrimmedEntries(long trimmedEpoch, long committed) {
+    var logSummary =
+        new LogEpochIndex(new LogPosition(trimmedEpoch, 2), VoterConfiguration.of(MASTER, SELF));
+    var trimmed =
+        new ReplicatedLogState(SELF, new LogReplicationSettings(100, 64), logSummary, EPOCH, 2);
+    List<ReplicatedLogEntry> entries = List.of(entry(1), entry(2));
+
+    new ReplicatedLogFollower(trimmed)
+        .onAppend(
+            MASTER, new LogReplicationMessage.Append(EPOCH, LogPosition.START, entries, committed));
+    executeEffects(trimmed);
+  }
+
+  @Test
+  void acknowledgesEntriesThatItHasTrimmed() {
+    appendOverTrimmedEntries(EPOCH, 0);
+
+    assertThat(sent).containsExactly(new LogReplicationMessage.Appended(EPOCH, 2, 2, true));
+  }
+
+  @Test
+  void ignoresOtherEntriesInThePlaceOfTrimmedOnes() {
+    appendOverTrimmedEntries(EPOCH - 1, 0);
+
+    assertThat(sent).isEmpty();
+  }
+
+  @Test
+  void failsIfTheMasterHasCommittedOtherEntriesThanTheTrimmedOnes() {
+    assertThatIllegalStateException().isThrownBy(() -> appendOverTrimmedEntries(EPOCH - 1, 2));
   }
 
   @Test
