@@ -38,7 +38,10 @@ final class JvmCommandLine {
 
   private static final List<String> LONG_LIVED =
       List.of(
-          "-Dio.troupe.defer-compiler=true", "-XX:+UseTransparentHugePages", "-Xlog:pagesize=off");
+          "-XX:Tier2InvokeNotifyFreqLog=8",
+          "-Dio.troupe.defer-compiler=true",
+          "-XX:+UseTransparentHugePages",
+          "-Xlog:pagesize=off");
 
   private static final List<String> CIPHER_COMPILATION =
       List.of(
@@ -74,7 +77,7 @@ final class JvmCommandLine {
         words.addAll(LONG_LIVED);
       }
       if (List.of("mount", "up").contains(subcommand)) {
-        words.addAll(List.of("-XX:Tier0InvokeNotifyFreqLog=4", "-XX:Tier2InvokeNotifyFreqLog=8"));
+        words.add("-XX:Tier0InvokeNotifyFreqLog=4");
       }
       words.addAll(
           List.of(
@@ -86,8 +89,7 @@ final class JvmCommandLine {
               "-XX:Tier2ProfileDelayFactor=50",
               "-XX:Tier4InvocationThreshold=2000",
               "-XX:C1MaxInlineSize=10",
-              "-XX:TieredOldPercentage=10000000",
-              "-XX:TieredCompileTaskTimeout=20"));
+              "-XX:TieredOldPercentage=100"));
     }
     String usedClassPath = cache.isPresent() ? jar.orElseThrow().toString() : classPath;
     words.addAll(List.of("-cp", usedClassPath, "io.troupe.node.Main"));

@@ -33,8 +33,8 @@ public final class CompilerThreadPriority {
    */
   private static final int MAX_PROCESSORS = 3;
 
-  /** A node optimizes after 2,048 calls, the default of {@code Tier2InvokeNotifyFreqLog}. */
-  private static final int CIPHER_CALLS = 2_500;
+  /** Enough for both compilers, with the thresholds of {@code bin/troupe}. */
+  private static final int CIPHER_CALLS = 1_000;
 
   private static final int PRIO_PROCESS = 0;
   private static final int SCHED_BATCH = 3;
@@ -43,7 +43,10 @@ public final class CompilerThreadPriority {
 
   private CompilerThreadPriority() {}
 
-  /** Lowers the priority in the background, if {@code bin/troupe} has asked for it. */
+  /**
+   * Lowers the priority and runs the {@link OptimizingCompilerDelay} in the background, if {@code
+   * bin/troupe} has asked for it.
+   */
   public static void lowerIfEnabled() {
     if (Boolean.getBoolean("io.troupe.defer-compiler")
         && Runtime.getRuntime().availableProcessors() <= MAX_PROCESSORS) {
@@ -54,7 +57,7 @@ public final class CompilerThreadPriority {
     }
   }
 
-  /** The first TLS threads wait for the cipher's compilation, so it must precede the change. */
+  /** The first TLS threads wait for the cipher's compilation, so it must precede the changes. */
   private static void compileCipher() throws GeneralSecurityException {
     byte[] block = new byte[16];
     Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
@@ -70,7 +73,8 @@ public final class CompilerThreadPriority {
       disableWakeUpPreemption(compilers);
       compileCipher();
       lower(compilers.stream().filter(thread -> thread.name().startsWith("C2")).toList());
-    } catch (IOException | GeneralSecurityException e) {
+      OptimizingCompilerDelay.run();
+    } catch (IOException | GeneralSecurityException | InterruptedException e) {
       LOG.debug("event=compiler-priority-unchanged", e);
     }
   }

@@ -29,6 +29,7 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.compat.OldReleaseRemounter;
+import io.troupe.node.runtime.OptimizingCompilerDelay;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -370,6 +371,7 @@ public final class MountCommand implements Callable<Integer> {
               mount.directory(),
               !isFirst || daemon.isPresent() ? "" : " Ctrl-C, or",
               ProcessHandle.current().pid());
+      OptimizingCompilerDelay.processStarted();
       System.out.print(mounted);
       if (daemon.isPresent()) {
         daemon.get().reportReady(mounted);

@@ -8,6 +8,7 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.keys.JoinToken;
 import io.troupe.node.runtime.NodeOptions;
+import io.troupe.node.runtime.OptimizingCompilerDelay;
 import io.troupe.node.runtime.StoredClusterJoinInfo;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -148,6 +149,7 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
               node.address());
           System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
           systemd.notifyReady("Running");
+          OptimizingCompilerDelay.processStarted();
           CatchUpProgressPrinter.start(node);
         };
     ForegroundNode.run(options, List.of(mounting, List.of(announcing)));

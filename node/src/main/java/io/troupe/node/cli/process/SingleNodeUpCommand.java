@@ -7,6 +7,7 @@ import io.troupe.fuse.FuseMount;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.runtime.NodeOptions;
+import io.troupe.node.runtime.OptimizingCompilerDelay;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -82,6 +83,7 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
                   System.out.printf(
                       "Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
                   SystemdClient.ofThisProcess().notifyReady("Mounted");
+                  OptimizingCompilerDelay.processStarted();
                 })));
     return 0;
   }
