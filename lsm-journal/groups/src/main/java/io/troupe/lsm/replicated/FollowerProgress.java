@@ -36,6 +36,7 @@ final class FollowerProgress {
   /** The index after which sending started, used while the follower's position is unknown. */
   private long start;
 
+  private boolean hasTriedBase;
   private long lastMismatchIndex = -1;
   private long lastMismatchAt;
 
@@ -50,6 +51,16 @@ final class FollowerProgress {
   void startAfter(long index) {
     start = Math.max(match, index);
     next = start + 1;
+  }
+
+  /**
+   * Returns true once until the follower advances. A follower skips a whole conflicting epoch, so
+   * it may have the master's base although it asks for less. One try there can save a snapshot.
+   */
+  boolean recordTryAtBase() {
+    boolean isFirst = !hasTriedBase;
+    hasTriedBase = true;
+    return isFirst;
   }
 
   /** The highest index that may be in flight. */
@@ -90,6 +101,7 @@ final class FollowerProgress {
 
   void matched(long index) {
     awaitsSnapshot &= index <= match;
+    hasTriedBase &= index <= match;
     match = Math.max(match, index);
     next = Math.max(next, match + 1);
   }

@@ -197,7 +197,9 @@ final class ReplicatedLogMaster {
         && tryAfter + 1 < progress.next
         && progress.recordMismatch(tryAfter, now, state.retryNanos())) {
       progress.lowerMatch(tryAfter, now);
-      progress.startAfter(tryAfter);
+      long base = state.logSummary.base().index();
+      boolean mayHaveBase = tryAfter < base && base < state.logSummary.lastIndex();
+      progress.startAfter(mayHaveBase && progress.recordTryAtBase() ? base : tryAfter);
       if (progress.hasSpace) {
         ship(from, progress, now);
       }

@@ -87,6 +87,22 @@ final class ReplicatedLogMasterTest {
         .containsExactly(new ReplicatedLogAction.ShipSnapshot(OTHER, EPOCH));
   }
 
+  @Test
+  void mismatchBelowTheBaseIsRetriedAtTheBaseBeforeASnapshot() {
+    dropAll();
+    master.onPropose(new ReplicatedLogEntry.Batch(new byte[0]), now);
+    state.takeEffects();
+
+    master.onMismatch(OTHER, 0, now);
+    assertThat(state.takeEffects())
+        .containsExactly(
+            new ReplicatedLogAction.Ship(OTHER, EPOCH, new LogPosition(EPOCH, 3), 4, 3, false));
+
+    master.onMismatch(OTHER, 0, now + RETRY);
+    assertThat(state.takeEffects())
+        .containsExactly(new ReplicatedLogAction.ShipSnapshot(OTHER, EPOCH));
+  }
+
   /** A follower answers each rejected append with an acknowledgement and a mismatch. */
   @Test
   void followerGetsOnlyProbesUntilItHasItsSnapshot() {
