@@ -7,6 +7,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ public final class WriteBatch {
   public static final int MAX_BYTES = 512 << 20;
 
   private static final int INITIAL_BYTES = 512;
-  private static final int FAST_GROWTH_BYTES = 32 << 10; // smaller buffers grow fourfold
+  private static final int FAST_GROWTH_BYTES = 4 << 10; // smaller buffers grow fourfold
   private static final byte[] NO_VALUE = new byte[0];
   private static final byte[] FIRST_KEY = {0};
   private static final byte[] AFTER_ALL_KEYS = afterAllKeys();
@@ -36,6 +37,11 @@ public final class WriteBatch {
   /** Receives the operations of a batch from {@link #visit}. */
   public interface Visitor {
     void put(Index index, byte[] key, byte[] value);
+
+    /** Receives a put whose value is a part of an array. Override it to avoid the copy. */
+    default void put(Index index, byte[] key, byte[] array, int from, int length) {
+      put(index, key, Arrays.copyOfRange(array, from, from + length));
+    }
 
     void delete(Index index, byte[] key);
 
@@ -60,12 +66,27 @@ public final class WriteBatch {
 
   /** Sets the value of a key. */
   public WriteBatch put(Index index, byte[] key, byte[] value) {
-    if (value.length > MAX_VALUE_BYTES) {
+    return put(index, key, value, 0, value.length);
+  }
+
+  /** Sets the value of a key to a part of an array. */
+  public WriteBatch put(Index index, byte[] key, byte[] array, int from, int length) {
+    Objects.checkFromIndexSize(from, length, array.length);
+    if (length > MAX_VALUE_BYTES) {
       throw new IllegalArgumentException(
-          "value of " + value.length + " bytes exceeds the limit of " + MAX_VALUE_BYTES);
+          "value of " + length + " bytes exceeds the limit of " + MAX_VALUE_BYTES);
     }
-    add(index, LsmEntryType.PUT, checked(key), value);
+    add(index, LsmEntryType.PUT, checked(key), array, from, length);
     grows = true;
+    return this;
+  }
+
+  /** Makes room for about so many more bytes of operations, so that they are copied only once. */
+  public WriteBatch reserve(long bytes) {
+    long wanted = encodedBytes + Math.min(bytes, MAX_BYTES - encodedBytes);
+    if (wanted > encoded.length) {
+      grow(wanted);
+    }
     return this;
   }
 
@@ -189,15 +210,16 @@ public final class WriteBatch {
       byte[] key =
           Arrays.copyOfRange(
               encoded, operations.keyAt(), operations.keyAt() + operations.keyLength());
-      byte[] value =
-          Arrays.copyOfRange(
-              encoded, operations.valueAt(), operations.valueAt() + operations.valueLength());
+      int valueAt = operations.valueAt();
+      int valueLength = operations.valueLength();
       switch (operations.kind()) {
-        case LsmEntryType.PUT -> visitor.put(index, key, value);
+        case LsmEntryType.PUT -> visitor.put(index, key, encoded, valueAt, valueLength);
         case LsmEntryType.DELETE -> visitor.delete(index, key);
         case LsmEntryType.MERGE ->
-            visitor.add(index, key, CounterValueCodec.at(MemorySegment.ofArray(value), 0));
-        case WriteBatchCodec.DELETE_RANGE -> visitor.deleteRange(index, key, value);
+            visitor.add(index, key, CounterValueCodec.at(MemorySegment.ofArray(encoded), valueAt));
+        case WriteBatchCodec.DELETE_RANGE ->
+            visitor.deleteRange(
+                index, key, Arrays.copyOfRange(encoded, valueAt, valueAt + valueLength));
         default ->
             throw new IllegalStateException("operation of unknown kind " + operations.kind());
       }
@@ -276,18 +298,17 @@ public final class WriteBatch {
   }
 
   private void add(Index index, byte kind, byte[] key, byte[] value) {
-    long needed = (long) encodedBytes + WriteBatchCodec.OVERHEAD_BYTES + key.length + value.length;
+    add(index, kind, key, value, 0, value.length);
+  }
+
+  private void add(Index index, byte kind, byte[] key, byte[] array, int from, int length) {
+    long needed = (long) encodedBytes + WriteBatchCodec.OVERHEAD_BYTES + key.length + length;
     if (needed > MAX_BYTES) {
       throw new IllegalArgumentException(
           "batch of " + needed + " bytes exceeds the limit of " + MAX_BYTES);
     }
     if (needed > encoded.length) {
-      encoded =
-          Arrays.copyOf(
-              encoded,
-              (int)
-                  Math.max(
-                      needed, (encoded.length < FAST_GROWTH_BYTES ? 4L : 2L) * encoded.length));
+      grow(needed);
     }
     if (!indices.contains(index)) {
       indices.add(index);
@@ -296,8 +317,15 @@ public final class WriteBatch {
     if (keys != null && kind != WriteBatchCodec.DELETE_RANGE) {
       keys.put(index, key, encodedBytes);
     }
-    encodedBytes = WriteBatchCodec.write(encoded, encodedBytes, index.id(), kind, key, value);
+    encodedBytes =
+        WriteBatchCodec.write(encoded, encodedBytes, index.id(), kind, key, array, from, length);
     size++;
+  }
+
+  /** Leaves room for the small records that often follow a large value. */
+  private void grow(long needed) {
+    long multiple = (encoded.length < FAST_GROWTH_BYTES ? 4L : 2L) * encoded.length;
+    encoded = Arrays.copyOf(encoded, (int) Math.max(needed + INITIAL_BYTES, multiple));
   }
 
   /**

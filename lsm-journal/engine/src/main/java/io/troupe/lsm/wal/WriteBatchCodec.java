@@ -47,13 +47,19 @@ public final class WriteBatchCodec {
    * @return the offset after the operation
    */
   public static int write(byte[] to, int at, int index, byte kind, byte[] key, byte[] value) {
+    return write(to, at, index, kind, key, value, 0, value.length);
+  }
+
+  /** Encodes an operation whose value is a part of an array, and returns its end. */
+  public static int write(
+      byte[] to, int at, int index, byte kind, byte[] key, byte[] array, int from, int length) {
     INT.set(to, at, index);
     to[at + KIND] = kind;
     SHORT.set(to, at + KEY_LENGTH, (short) key.length);
-    INT.set(to, at + VALUE_LENGTH, value.length);
+    INT.set(to, at + VALUE_LENGTH, length);
     System.arraycopy(key, 0, to, at + OVERHEAD_BYTES, key.length);
-    System.arraycopy(value, 0, to, at + OVERHEAD_BYTES + key.length, value.length);
-    return at + OVERHEAD_BYTES + key.length + value.length;
+    System.arraycopy(array, from, to, at + OVERHEAD_BYTES + key.length, length);
+    return at + OVERHEAD_BYTES + key.length + length;
   }
 
   /** Positions this iterator before the first of {@code count} operations in a verified array. */

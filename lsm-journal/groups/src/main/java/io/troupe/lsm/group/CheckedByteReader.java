@@ -67,6 +67,18 @@ final class CheckedByteReader {
     return taken;
   }
 
+  /** Skips bytes, and returns their position in {@link #array}. */
+  int skip(int length) {
+    need(length);
+    int from = bytes.position();
+    bytes.position(from + length);
+    return from;
+  }
+
+  byte[] array() {
+    return bytes.array();
+  }
+
   String text(int length) {
     need(length);
     try {

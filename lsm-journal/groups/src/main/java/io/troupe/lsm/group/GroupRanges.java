@@ -44,6 +44,15 @@ public record GroupRanges(List<Owned> ranges) {
     return false;
   }
 
+  boolean ownsPartOf(String index) {
+    for (Owned owned : ranges) {
+      if (owned.index().equals(index)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether all keys in [from, to) belong to the group. */
   boolean owns(String index, byte[] from, byte[] to) {
     for (Owned owned : ranges) {

@@ -20,6 +20,9 @@ final class LogApplier {
 
   private static final long BATCH_BYTES = 1 << 20;
 
+  /** A follower collects this many entries for one batch while further entries arrive. */
+  static final int DEFERRED_ENTRIES = 8;
+
   private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
   private final ReplicatedLogStore log;
@@ -30,6 +33,10 @@ final class LogApplier {
   private final Runnable onProgress;
   private LogPositionWithMembership applied;
   private long committed;
+
+  /** The highest commit index that was deferred. */
+  private long deferred;
+
   private boolean reading;
   private boolean paused;
   private @Nullable Runnable whenIdle;
@@ -65,6 +72,23 @@ final class LogApplier {
   void commit(long index) {
     committed = Math.max(committed, index);
     step();
+  }
+
+  /** Records a commit index for {@link #applyDeferred}. */
+  void defer(long index) {
+    deferred = Math.max(deferred, index);
+  }
+
+  void applyDeferredIfMany() {
+    if (deferred - committed >= DEFERRED_ENTRIES) {
+      applyDeferred();
+    }
+  }
+
+  void applyDeferred() {
+    if (deferred > committed) {
+      commit(deferred);
+    }
   }
 
   /** Pauses, and runs the callback once no read or write is in flight. */
@@ -133,8 +157,12 @@ final class LogApplier {
 
   private void apply(List<ReplicatedLogEntry> entries) {
     List<ReplicatedLogEntry> fitting = new ArrayList<>(entries);
+    long bytes = 0;
+    for (ReplicatedLogEntry entry : entries) {
+      bytes += LogEntryFormat.bytes(entry);
+    }
     while (true) {
-      var batch = new WriteBatch().reclaiming();
+      var batch = new WriteBatch().reclaiming().reserve(bytes);
       int folded = addToBatch(batch, fitting);
       if (folded == fitting.size()) {
         ReplicatedLogEntry last = fitting.getLast();

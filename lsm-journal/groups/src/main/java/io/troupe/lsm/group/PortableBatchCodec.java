@@ -2,10 +2,6 @@ package io.troupe.lsm.group;
 
 import io.troupe.lsm.Index;
 import io.troupe.lsm.WriteBatch;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -36,6 +32,8 @@ final class PortableBatchCodec {
   private static final int DELETE_RANGE = 3;
   private static final int ADD = 4;
   private static final int MAX_NAME_BYTES = 255;
+  private static final int BATCH_HEADER_BYTES = 7;
+  private static final int OPERATION_HEADER_BYTES = 9;
 
   private PortableBatchCodec() {}
 
@@ -52,11 +50,7 @@ final class PortableBatchCodec {
     }
     var writer = new Encoder(ranges);
     batch.visit(writer);
-    try {
-      return writer.finish(batch.size(), batch.grows() ? VERSION : VERSION | RECLAIMS);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e); // cannot happen with a byte array
-    }
+    return writer.finish(batch.grows() ? VERSION : VERSION | RECLAIMS);
   }
 
   /**
@@ -110,8 +104,7 @@ final class PortableBatchCodec {
     List<String> names = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       String name = checkedByteReader.text(checkedByteReader.u8());
-      if (names.contains(name)
-          || ranges.ranges().stream().noneMatch(owned -> owned.index().equals(name))) {
+      if (names.contains(name) || !ranges.ownsPartOf(name)) {
         throw checkedByteReader.malformed(
             "index '" + name + "' is listed twice or not owned by the group");
       }
@@ -152,7 +145,13 @@ final class PortableBatchCodec {
       throw checkedByteReader.malformed("key not owned by the group");
     }
     switch (kind) {
-      case PUT -> visitor.put(index, key, checkedByteReader.bytes(valueLength));
+      case PUT ->
+          visitor.put(
+              index,
+              key,
+              checkedByteReader.array(),
+              checkedByteReader.skip(valueLength),
+              valueLength);
       case DELETE -> {
         if (valueLength != 0) {
           throw checkedByteReader.malformed("a delete must not have a value");
@@ -170,57 +169,64 @@ final class PortableBatchCodec {
     }
   }
 
+  /** Collects the operations first, so that it copies each value once. */
   private static final class Encoder implements WriteBatch.Visitor {
+    private record Operation(int name, int kind, ByteBuffer key, ByteBuffer value) {}
+
     private final GroupRanges ranges;
     private final List<Index> indices = new ArrayList<>();
-    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    private final DataOutputStream operations = new DataOutputStream(bytes);
+    private final List<byte[]> names = new ArrayList<>();
+    private final List<Operation> operations = new ArrayList<>();
+    private int bytes = BATCH_HEADER_BYTES;
 
     Encoder(GroupRanges ranges) {
       this.ranges = ranges;
     }
 
-    byte[] finish(int count, int first) throws IOException {
-      var all = new ByteArrayOutputStream();
-      var out = new DataOutputStream(all);
-      out.writeByte(first);
-      out.writeShort(indices.size());
-      for (Index index : indices) {
-        byte[] name = index.name().getBytes(StandardCharsets.UTF_8);
-        if (name.length > MAX_NAME_BYTES) {
-          throw new IllegalArgumentException(
-              "invalid index name length of " + name.length + " bytes");
-        }
-        out.writeByte(name.length);
-        out.write(name);
+    byte[] finish(int first) {
+      ByteBuffer out = ByteBuffer.allocate(bytes).put((byte) first).putShort((short) names.size());
+      for (byte[] name : names) {
+        out.put((byte) name.length).put(name);
       }
-      out.writeInt(count);
-      bytes.writeTo(out);
-      return all.toByteArray();
+      out.putInt(operations.size());
+      for (Operation operation : operations) {
+        out.putShort((short) operation.name())
+            .put((byte) operation.kind())
+            .putShort((short) operation.key().remaining())
+            .putInt(operation.value().remaining())
+            .put(operation.key())
+            .put(operation.value());
+      }
+      return out.array();
     }
 
     @Override
     public void put(Index index, byte[] key, byte[] value) {
+      put(index, key, value, 0, value.length);
+    }
+
+    @Override
+    public void put(Index index, byte[] key, byte[] array, int from, int length) {
       requireOwned(ranges.owns(index.name(), key), index);
-      write(index, PUT, key, value);
+      write(index, PUT, key, ByteBuffer.wrap(array, from, length));
     }
 
     @Override
     public void delete(Index index, byte[] key) {
       requireOwned(ranges.owns(index.name(), key), index);
-      write(index, DELETE, key, new byte[0]);
+      write(index, DELETE, key, ByteBuffer.allocate(0));
     }
 
     @Override
     public void deleteRange(Index index, byte[] from, byte[] to) {
       requireOwned(ranges.owns(index.name(), from, to), index);
-      write(index, DELETE_RANGE, from, to);
+      write(index, DELETE_RANGE, from, ByteBuffer.wrap(to));
     }
 
     @Override
     public void add(Index index, byte[] key, long delta) {
       requireOwned(ranges.owns(index.name(), key), index);
-      write(index, ADD, key, ByteBuffer.allocate(Long.BYTES).putLong(delta).array());
+      write(index, ADD, key, ByteBuffer.allocate(Long.BYTES).putLong(0, delta));
     }
 
     private static void requireOwned(boolean owned, Index index) {
@@ -230,22 +236,23 @@ final class PortableBatchCodec {
       }
     }
 
-    private void write(Index index, int kind, byte[] key, byte[] value) {
-      int number = indices.indexOf(index);
-      if (number < 0) {
-        number = indices.size();
-        indices.add(index);
+    private void write(Index index, int kind, byte[] key, ByteBuffer value) {
+      if (!indices.contains(index)) {
+        addName(index);
       }
-      try {
-        operations.writeShort(number);
-        operations.writeByte(kind);
-        operations.writeShort(key.length);
-        operations.writeInt(value.length);
-        operations.write(key);
-        operations.write(value);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+      operations.add(new Operation(indices.indexOf(index), kind, ByteBuffer.wrap(key), value));
+      bytes += OPERATION_HEADER_BYTES + key.length + value.remaining();
+    }
+
+    private void addName(Index index) {
+      byte[] name = index.name().getBytes(StandardCharsets.UTF_8);
+      if (name.length > MAX_NAME_BYTES) {
+        throw new IllegalArgumentException(
+            "invalid index name length of " + name.length + " bytes");
       }
+      indices.add(index);
+      names.add(name);
+      bytes += 1 + name.length;
     }
   }
 
@@ -253,6 +260,11 @@ final class PortableBatchCodec {
     @Override
     public void put(Index index, byte[] key, byte[] value) {
       batch.put(index, key, value);
+    }
+
+    @Override
+    public void put(Index index, byte[] key, byte[] array, int from, int length) {
+      batch.put(index, key, array, from, length);
     }
 
     @Override
@@ -274,6 +286,9 @@ final class PortableBatchCodec {
   private static final class NoOpVisitor implements WriteBatch.Visitor {
     @Override
     public void put(Index index, byte[] key, byte[] value) {}
+
+    @Override
+    public void put(Index index, byte[] key, byte[] array, int from, int length) {}
 
     @Override
     public void delete(Index index, byte[] key) {}

@@ -211,6 +211,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
           applyCommitter.onTick();
           trimCommitter.onTick();
           stagingCommitter.onTick();
+          applier.applyDeferred();
           sender.onTick(now);
           receiver.onTick(now);
           input(new ReplicatedLogInput.SpaceStatus(store.hasSpace()));
@@ -543,7 +544,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
   private void installed(ReplicatedLogInput input) {
     // A current master has everything committed before its epoch. A master that needed a snapshot
     // is therefore stale, and must not append after that snapshot.
-    boolean wasMaster = core.masterHint().equals(Optional.of(settings.self()));
+    boolean wasMaster = isMaster();
     if (wasMaster && input instanceof ReplicatedLogInput.SnapshotInstalled) {
       input(new ReplicatedLogInput.LeaseLost());
     }
@@ -568,7 +569,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
           sender.ship(to, applied(), nanoClock.getAsLong());
         }
       }
-      case ReplicatedLogAction.Commit(long index) -> applier.commit(index);
+      case ReplicatedLogAction.Commit(long index) -> onCommitted(index);
       case ReplicatedLogAction.Serve(long epoch) ->
           masterServingState.begin(epoch, core.committed(), applied());
       case ReplicatedLogAction.StopServing(long epoch) -> stopServing();
@@ -597,6 +598,20 @@ public final class ReplicationGroupMember implements AutoCloseable {
   private void persisted(long ticket) {
     logEntryCache.trim(persist.pendingFrom());
     input(new ReplicatedLogInput.Persisted(ticket));
+    applier.applyDeferredIfMany();
+  }
+
+  /** The master waits for a follower's log write, so that write goes first. */
+  private void onCommitted(long index) {
+    if (persist.bytes() > 0 && !isMaster()) {
+      applier.defer(index);
+    } else {
+      applier.commit(index);
+    }
+  }
+
+  private boolean isMaster() {
+    return core.masterHint().equals(Optional.of(settings.self()));
   }
 
   private void onApplied() {

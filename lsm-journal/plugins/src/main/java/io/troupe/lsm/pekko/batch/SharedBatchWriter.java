@@ -135,6 +135,11 @@ public final class SharedBatchWriter {
     }
 
     @Override
+    public void put(Index index, byte[] key, byte[] array, int from, int length) {
+      to.put(index, key, array, from, length);
+    }
+
+    @Override
     public void delete(Index index, byte[] key) {
       to.delete(index, key);
     }
