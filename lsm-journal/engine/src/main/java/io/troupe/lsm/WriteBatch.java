@@ -38,7 +38,10 @@ public final class WriteBatch {
   public interface Visitor {
     void put(Index index, byte[] key, byte[] value);
 
-    /** Receives a put whose value is a part of an array. Override it to avoid the copy. */
+    /**
+     * Receives a put whose value is a part of an array. Override it to avoid the copy. Do not
+     * modify the array; it is valid until the batch changes.
+     */
     default void put(Index index, byte[] key, byte[] array, int from, int length) {
       put(index, key, Arrays.copyOfRange(array, from, from + length));
     }

@@ -20,9 +20,6 @@ final class LogApplier {
 
   private static final long BATCH_BYTES = 1 << 20;
 
-  /** A follower collects this many entries for one batch while further entries arrive. */
-  static final int DEFERRED_ENTRIES = 8;
-
   private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
   private final ReplicatedLogStore log;
@@ -77,12 +74,6 @@ final class LogApplier {
   /** Records a commit index for {@link #applyDeferred}. */
   void defer(long index) {
     deferred = Math.max(deferred, index);
-  }
-
-  void applyDeferredIfMany() {
-    if (deferred - committed >= DEFERRED_ENTRIES) {
-      applyDeferred();
-    }
   }
 
   void applyDeferred() {

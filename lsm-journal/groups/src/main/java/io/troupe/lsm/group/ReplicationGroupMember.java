@@ -211,7 +211,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
           applyCommitter.onTick();
           trimCommitter.onTick();
           stagingCommitter.onTick();
-          applier.applyDeferred();
+          applier.applyDeferred(); // a full disk may hold the log write up
           sender.onTick(now);
           receiver.onTick(now);
           input(new ReplicatedLogInput.SpaceStatus(store.hasSpace()));
@@ -598,7 +598,7 @@ public final class ReplicationGroupMember implements AutoCloseable {
   private void persisted(long ticket) {
     logEntryCache.trim(persist.pendingFrom());
     input(new ReplicatedLogInput.Persisted(ticket));
-    applier.applyDeferredIfMany();
+    applier.applyDeferred();
   }
 
   /** The master waits for a follower's log write, so that write goes first. */

@@ -8,47 +8,35 @@ import io.troupe.lsm.replicated.LogPosition;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a follower applies committed entries. */
+/** Tests when a follower applies committed entries. Without a cache, that starts with a read. */
 final class LogApplierTest {
   private final ReplicationGroupMemberFixture follower = new ReplicationGroupMemberFixture();
 
   LogApplierTest() throws IOException {}
 
-  /** Receives entries one by one, each with the commit of the previous one. */
-  private void receive(long from, long to) {
-    for (long index = from; index <= to; index++) {
-      LogPosition after = index == 1 ? LogPosition.START : new LogPosition(1, index - 1);
-      follower.receive(A, append(1, after, index, index - 1));
-      follower.settle();
-    }
+  /** Receives the second entry with the commit of the first. */
+  private void receiveTwoEntries() {
+    follower.receive(A, append(1, LogPosition.START, 1, 0));
+    follower.settle();
+    follower.receive(A, append(1, new LogPosition(1, 1), 2, 1));
   }
 
   @Test
-  void appliesAStreamOfEntriesInBatches() {
-    receive(1, LogApplier.DEFERRED_ENTRIES);
-    assertThat(follower.member().applied()).isZero();
+  void appliesOnlyAfterTheLogWriteOfNewEntries() {
+    receiveTwoEntries();
 
-    receive(LogApplier.DEFERRED_ENTRIES + 1, LogApplier.DEFERRED_ENTRIES + 1);
-    assertThat(follower.member().applied()).isEqualTo(LogApplier.DEFERRED_ENTRIES);
+    assertThat(follower.hasPendingReads()).isFalse();
+
+    follower.settle();
+    assertThat(follower.member().applied()).isEqualTo(1);
   }
 
   @Test
-  void appliesDeferredEntriesAtTheNextTick() {
-    receive(1, 3);
+  void aTickDoesNotWaitForTheLogWrite() {
+    receiveTwoEntries();
 
     follower.member().tick();
-    follower.settle();
 
-    assertThat(follower.member().applied()).isEqualTo(2);
-  }
-
-  @Test
-  void appliesAtOnceIfNoEntryFollows() {
-    receive(1, 3);
-
-    follower.receive(A, append(1, new LogPosition(1, 3), 3, 3));
-    follower.settle();
-
-    assertThat(follower.member().applied()).isEqualTo(3);
+    assertThat(follower.hasPendingReads()).isTrue();
   }
 }
