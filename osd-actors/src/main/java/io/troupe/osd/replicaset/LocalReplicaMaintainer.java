@@ -243,7 +243,6 @@ public final class LocalReplicaMaintainer {
 
   void beginLeadership(Leadership now) {
     leadership.set(now);
-    reclaimer.recountSoon(now());
   }
 
   /** Releases the closed store, unless a new leadership has begun. */

@@ -62,6 +62,7 @@ public final class ReplicaSetHealingCoordinator implements LocalReplicaMaintaine
   private final ReplicaCompletenessTracker completeness;
   private final BlockAllocationTracker blockAllocationTracker;
   private final BooleanSupplier isCounted;
+  private final long masterStart;
   private final Map<NodeId, MonitoredMember> contacts = new ConcurrentHashMap<>();
   private CompletableFuture<?> publishing = CompletableFuture.completedFuture(null);
   private volatile Optional<ReplicaHealingCheckpoint> published = Optional.empty();
@@ -76,7 +77,8 @@ public final class ReplicaSetHealingCoordinator implements LocalReplicaMaintaine
     this.completeness = disk.completeness();
     this.blockAllocationTracker = store.allocations();
     this.isCounted = store::isCounted;
-    completeness.beginAt(blockAllocationTracker.end());
+    this.masterStart = blockAllocationTracker.end();
+    completeness.beginAt(masterStart);
     completeness.reported(self, localMember.reportFromMemory());
     disk.monitoredBy(this);
     localMember.beginLeadership(this);
@@ -160,7 +162,10 @@ public final class ReplicaSetHealingCoordinator implements LocalReplicaMaintaine
         (node, monitoredMember) -> monitoredMember.token.ifPresent(t -> rejoinTokens.put(node, t)));
     ReplicaHealingCheckpoint next =
         new ReplicaHealingCheckpoint(
-            blockAllocationTracker.settled(), blockAllocationTracker.bytes(), rejoinTokens);
+            blockAllocationTracker.settled(),
+            blockAllocationTracker.bytes(),
+            rejoinTokens,
+            masterStart);
     boolean isDue =
         published.filter(last -> last.rejoinTokens().equals(rejoinTokens)).isEmpty()
             || localMember.now() - publishedAt >= CHECKPOINT_NANOS

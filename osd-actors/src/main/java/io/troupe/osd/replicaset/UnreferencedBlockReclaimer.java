@@ -27,7 +27,7 @@ final class UnreferencedBlockReclaimer {
 
   private static final int MIN_PAUSE = 10;
 
-  /** Keeps a new master's count away from its failover. */
+  /** Keeps the round after a change of master away from the failover. */
   private static final Duration RECOUNT_DELAY = Duration.ofSeconds(30);
 
   private record Round(ReplicaHealingCheckpoint checkpoint, SegmentCleaner.Round work) {}
@@ -46,7 +46,8 @@ final class UnreferencedBlockReclaimer {
 
   private long startedAt;
   private long endedAt;
-  private volatile OptionalLong recountAt = OptionalLong.empty();
+  private long masterStart;
+  private OptionalLong recountAt = OptionalLong.empty();
 
   /**
    * Creates the reclaimer of a copy.
@@ -65,18 +66,14 @@ final class UnreferencedBlockReclaimer {
     disk.setWriteListener(cleaner::onWritten);
   }
 
-  /** Schedules an indexed round, because a new master inherits an old size. For any thread. */
-  void recountSoon(long now) {
-    recountAt = OptionalLong.of(now + RECOUNT_DELAY.toNanos());
-  }
-
   /** Works for some milliseconds, and returns whether there is more to do. */
   boolean step(long now) throws IOException {
     boolean wasWritten = cleaner.invalidateWritten();
     Round current = round;
     if (current == null) {
-      Optional<ReplicaHealingCheckpoint> due =
-          index.checkpoint().filter(c -> isDue(c, wasWritten, now));
+      Optional<ReplicaHealingCheckpoint> checkpoint = index.checkpoint();
+      checkpoint.ifPresent(c -> recountIfMasterChanged(c, now));
+      Optional<ReplicaHealingCheckpoint> due = checkpoint.filter(c -> isDue(c, wasWritten, now));
       if (due.isPresent()) {
         round = begin(due.get(), now);
       }
@@ -91,6 +88,17 @@ final class UnreferencedBlockReclaimer {
       round = null;
     }
     return true;
+  }
+
+  /**
+   * Schedules an indexed round. A new master inherits an old size, and every member may have blocks
+   * that the previous master never committed.
+   */
+  private void recountIfMasterChanged(ReplicaHealingCheckpoint checkpoint, long now) {
+    if (checkpoint.masterStart() != masterStart) {
+      masterStart = checkpoint.masterStart();
+      recountAt = OptionalLong.of(now + RECOUNT_DELAY.toNanos());
+    }
   }
 
   private Round begin(ReplicaHealingCheckpoint checkpoint, long now) throws IOException {

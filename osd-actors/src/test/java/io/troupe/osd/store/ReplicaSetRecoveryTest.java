@@ -161,6 +161,24 @@ final class ReplicaSetRecoveryTest {
         .toArray(ValueLayout.JAVA_BYTE);
   }
 
+  @Test
+  void aFollowerSoonFreesWhatThePreviousMasterNeverCommitted() throws Exception {
+    write(1);
+    store.indexSegmentsWhen(() -> true);
+    steps(3);
+    FileDataHandle file = store.open(FILE);
+    for (int o = 1; o < 20; o++) {
+      file.write(o, 0, MemorySegment.ofArray(content(o)));
+    }
+    assertThat(disks[E].allocatedBlocks()).isGreaterThan(records.liveBlocks());
+
+    serve();
+    steps(3);
+
+    assertThat(disks[E].allocatedBlocks()).isEqualTo(records.liveBlocks());
+    assertThat(nodes[E].holdsAll(records)).isTrue();
+  }
+
   private void steps(int n) {
     for (int i = 0; i < n; i++) {
       now += Duration.ofSeconds(20).toNanos();

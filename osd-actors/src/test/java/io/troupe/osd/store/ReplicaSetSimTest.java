@@ -426,7 +426,7 @@ class ReplicaSetSimTest {
         var unused =
             store
                 .allocations()
-                .publish(new ReplicaHealingCheckpoint(store.allocations().end(), 0, Map.of()));
+                .publish(new ReplicaHealingCheckpoint(store.allocations().end(), 0, Map.of(), 0));
       }
       for (int i : members()) {
         work(

@@ -123,7 +123,16 @@ final class CodedVolumeTest {
     assertThat(coding().getLong("codedBytes")).isEqualTo(24 * MIB);
     assertThat(coding().getLong("waitingBytes")).isZero();
     TestConditionPoller.holds(
-        "the copies are deleted", LIMIT, () -> diskBytes() < (18 + 20 + 2) * MIB);
+        "the copies are deleted",
+        LIMIT,
+        () -> {
+          if (diskBytes() >= (18 + 20 + 2) * MIB) {
+            throw new IOException(
+                ShellRunner.run(
+                    dir, "find osd*/objects -type f -size +64k -printf '%k %p, '; true"));
+          }
+          return true;
+        });
     TestConditionPoller.holds(
         "df shows the usable space",
         LIMIT,
