@@ -27,9 +27,27 @@ public final class CallerRunsThread extends Thread {
    */
   static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private record Task(Runnable task, Executor pool) {}
+  private record Task(Runnable task, Executor pool, boolean mayUseDisk) {}
 
-  private record BlockingStep(Runnable inline, Runnable fallback) {}
+  /** What a thread in inline mode is running. */
+  private enum Activity {
+    /** A task that may wait for a disk at any time. */
+    DISK_WORK,
+    /** A non-blocking actor, in the middle of disk work. */
+    NESTED,
+    /** A non-blocking actor or the log's sync, after which the next queued task follows. */
+    OTHER
+  }
+
+  /**
+   * A step that waits for a disk.
+   *
+   * @param isRead whether it may wait again after it has woken an actor
+   * @param isOfNestedActor whether a non-blocking actor waits for it, so that it must not wait for
+   *     other disk work
+   */
+  private record BlockingStep(
+      Runnable inline, Runnable fallback, boolean isRead, boolean isOfNestedActor) {}
 
   private final ArrayDeque<Task> tasks = new ArrayDeque<>();
   private final LongSupplier nanoClock;
@@ -39,6 +57,7 @@ public final class CallerRunsThread extends Thread {
   private Optional<SpareThreads> spareThreads = Optional.empty();
   private @Nullable BlockingStep blockingStep;
   private boolean runningInline;
+  private Activity activity = Activity.DISK_WORK;
 
   /**
    * Creates a thread for a caller that may receive further requests at any time.
@@ -67,7 +86,7 @@ public final class CallerRunsThread extends Thread {
 
   /**
    * Creates a thread of a disk dispatcher's pool. Only such a thread runs disk reads inline. It
-   * runs no actors of other dispatchers, because a hung disk would stop them too.
+   * queues no actor of another dispatcher behind disk work, because a hung disk would stop it too.
    */
   static CallerRunsThread forDiskPool(Runnable run, String name, SpareThreads spare) {
     return forDiskPool(run, name, spare, System::nanoTime);
@@ -99,6 +118,7 @@ public final class CallerRunsThread extends Thread {
           "inline mode must be entered on its own thread, and cannot nest");
     }
     runningInline = true;
+    activity = Activity.DISK_WORK;
     try {
       action.run();
       runTasks();
@@ -115,10 +135,15 @@ public final class CallerRunsThread extends Thread {
     for (int n = 0; n < MAX_TASKS; n++) {
       Task next = tasks.poll();
       if (next != null) {
+        activity = next.mayUseDisk() ? Activity.DISK_WORK : Activity.OTHER;
+        if (next.mayUseDisk() && blockingStep != null && blockingStep.isOfNestedActor()) {
+          offloadBlockingStep();
+        }
         run(next);
       } else if (blockingStep != null) {
         BlockingStep step = blockingStep;
         blockingStep = null;
+        activity = step.isRead() ? Activity.DISK_WORK : Activity.OTHER;
         step.inline().run();
         if (restartsLimit) {
           restartsLimit = false;
@@ -180,12 +205,16 @@ public final class CallerRunsThread extends Thread {
     return reply.join();
   }
 
-  private void offloadToPools() {
+  private void offloadBlockingStep() {
     if (blockingStep != null) {
       BlockingStep step = blockingStep;
       blockingStep = null;
       step.fallback().run();
     }
+  }
+
+  private void offloadToPools() {
+    offloadBlockingStep();
     for (Task t = tasks.poll(); t != null; t = tasks.poll()) {
       t.pool().execute(t.task());
     }
@@ -199,7 +228,33 @@ public final class CallerRunsThread extends Thread {
   }
 
   private boolean add(Runnable task, Executor pool) {
-    return runningInline && tasks.size() < MAX_TASKS && tasks.add(new Task(task, pool));
+    return runningInline && tasks.size() < MAX_TASKS && tasks.add(new Task(task, pool, true));
+  }
+
+  /**
+   * As {@link #tryEnqueue}, for an actor that never blocks. A thread of a disk pool runs it ahead
+   * of all disk work: at once if that work has woken it, and otherwise as its next task.
+   */
+  static boolean tryRunNonBlockingActor(Runnable mailbox, Executor pool) {
+    return Thread.currentThread() instanceof CallerRunsThread t
+        && t.runningInline
+        && (t.isDiskPoolThread ? t.runAhead(new Task(mailbox, pool, false)) : t.add(mailbox, pool));
+  }
+
+  private boolean runAhead(Task actor) {
+    return switch (activity) {
+      case DISK_WORK -> {
+        activity = Activity.NESTED;
+        try {
+          run(actor);
+        } finally {
+          activity = Activity.DISK_WORK;
+        }
+        yield true;
+      }
+      case NESTED -> false;
+      case OTHER -> tasks.size() < MAX_TASKS && tasks.offerFirst(actor);
+    };
   }
 
   /** As {@link #tryEnqueue}, for an actor that may wait for a disk. */
@@ -216,7 +271,7 @@ public final class CallerRunsThread extends Thread {
     Runnable inPool = () -> pool.execute(read);
     if (!(Thread.currentThread() instanceof CallerRunsThread t
         && t.isDiskPoolThread
-        && tryEnqueueBlocking(read, inPool))) {
+        && t.addBlocking(read, inPool, true))) {
       inPool.run();
     }
   }
@@ -229,15 +284,18 @@ public final class CallerRunsThread extends Thread {
    * @return whether one of the two will run soon
    */
   public static boolean tryEnqueueBlocking(Runnable inline, Runnable fallback) {
-    if (!(Thread.currentThread() instanceof CallerRunsThread t)
-        || !t.runningInline
-        || !t.mayBlock) {
+    return Thread.currentThread() instanceof CallerRunsThread t
+        && t.addBlocking(inline, fallback, false);
+  }
+
+  private boolean addBlocking(Runnable inline, Runnable fallback, boolean isRead) {
+    if (!runningInline || !mayBlock) {
       return false;
     }
-    if (t.blockingStep == null) {
-      t.blockingStep = new BlockingStep(inline, fallback);
+    if (blockingStep == null) {
+      blockingStep = new BlockingStep(inline, fallback, isRead, activity == Activity.NESTED);
       return true;
     }
-    return t.blockingStep.inline() == inline;
+    return blockingStep.inline() == inline;
   }
 }

@@ -22,6 +22,7 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
  * <pre>
  *   carried.pool = "fork-join-executor", or "thread-pool-executor"
  *   carried.actors-only = off    # on: other tasks, such as reads of the disk, go to the pool
+ *   carried.never-blocks = off   # optional; on: the threads of a disk dispatcher run its actors too
  * </pre>
  *
  * <p>{@code actors-only} marks a disk dispatcher, whose actors a {@linkplain
@@ -31,6 +32,7 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
 public final class CarriedExecutor extends ExecutorServiceConfigurator {
   private final ExecutorServiceConfigurator pool;
   private final boolean actorsOnly;
+  private final boolean neverBlocks;
 
   /** Called by Pekko. */
   public CarriedExecutor(Config config, DispatcherPrerequisites prerequisites) {
@@ -46,6 +48,8 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
               throw new IllegalArgumentException("unknown executor type in carried.pool: " + kind);
         };
     actorsOnly = config.getBoolean("carried.actors-only");
+    neverBlocks =
+        config.hasPath("carried.never-blocks") && config.getBoolean("carried.never-blocks");
   }
 
   @Override
@@ -59,7 +63,7 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
       if (actorsOnly) {
         spare.attach(executor);
       }
-      return new CallerRunsExecutorService(executor, actorsOnly);
+      return new CallerRunsExecutorService(executor);
     };
   }
 
@@ -78,20 +82,22 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
     };
   }
 
-  private static final class CallerRunsExecutorService extends AbstractExecutorService {
+  private final class CallerRunsExecutorService extends AbstractExecutorService {
     private final ExecutorService pool;
     private final Executor callerRunsPool;
-    private final boolean actorsOnly;
 
-    CallerRunsExecutorService(ExecutorService pool, boolean actorsOnly) {
+    CallerRunsExecutorService(ExecutorService pool) {
       this.pool = pool;
       this.callerRunsPool = task -> pool.execute(() -> CallerRunsThread.runInlineIfPossible(task));
-      this.actorsOnly = actorsOnly;
     }
 
     @Override
     public void execute(Runnable task) {
-      if (!actorsOnly) {
+      if (neverBlocks && task instanceof Mailbox) {
+        if (!CallerRunsThread.tryRunNonBlockingActor(task, pool)) {
+          pool.execute(task);
+        }
+      } else if (!actorsOnly) {
         if (!CallerRunsThread.tryEnqueue(task, pool)) {
           pool.execute(task);
         }

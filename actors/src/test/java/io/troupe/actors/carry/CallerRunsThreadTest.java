@@ -75,20 +75,86 @@ class CallerRunsThreadTest {
     Runnable second = slowStep(() -> ran.add("after the second"));
     Runnable first =
         slowStep(() -> CallerRunsThread.tryEnqueueBlocking(second, () -> ran.add("fallback")));
-    Thread thread =
-        CallerRunsThread.forDiskPool(
-            () ->
-                CallerRunsThread.runInlineIfPossible(
-                    () -> CallerRunsThread.tryEnqueueBlocking(first, () -> ran.add("fallback"))),
-            "disk",
-            new SpareThreads(),
-            nanoClock::get);
 
-    thread.start();
-    thread.join();
+    onDiskPoolThread(() -> CallerRunsThread.tryEnqueueBlocking(first, () -> ran.add("fallback")));
 
     assertThat(ran).containsExactly("synced", "synced");
     assertThat(pool).hasSize(1);
+  }
+
+  @Test
+  void aDiskPoolThreadRunsANonBlockingActorBeforeItsDiskWorkContinues() throws Exception {
+    onDiskPoolThread(
+        () -> {
+          wakeNonBlocking(
+              () -> {
+                ran.add("member");
+                wakeNonBlocking(() -> ran.add("another member"));
+              });
+          ran.add("disk work");
+        });
+
+    assertThat(ran).containsExactly("member", "disk work");
+    assertThat(pool).as("the actor that would wait behind the disk work").hasSize(1);
+  }
+
+  @Test
+  void aNonBlockingActorFollowsASyncAndOvertakesDiskActors() throws Exception {
+    Runnable sync =
+        () -> {
+          CallerRunsThread.tryEnqueueDiskActor(() -> ran.add("replica"), pool::add);
+          wakeNonBlocking(() -> ran.add("member"));
+          ran.add("log unlocked");
+        };
+
+    onDiskPoolThread(() -> CallerRunsThread.tryEnqueueBlocking(sync, () -> ran.add("fallback")));
+
+    assertThat(ran).containsExactly("log unlocked", "member", "replica");
+    assertThat(pool).isEmpty();
+  }
+
+  @Test
+  void aReadDoesNotHoldBackANonBlockingActorThatItWakes() throws Exception {
+    Runnable read =
+        () -> {
+          wakeNonBlocking(() -> ran.add("member"));
+          ran.add("next block");
+        };
+
+    onDiskPoolThread(() -> CallerRunsThread.readInlineOrInPool(read, pool::add));
+
+    assertThat(ran).containsExactly("member", "next block");
+  }
+
+  @Test
+  void theSyncOfANonBlockingActorDoesNotWaitForQueuedDiskWork() throws Exception {
+    onDiskPoolThread(
+        () -> {
+          wakeNonBlocking(
+              () ->
+                  CallerRunsThread.tryEnqueueBlocking(
+                      () -> ran.add("inline"), () -> ran.add("log thread")));
+          CallerRunsThread.tryEnqueueDiskActor(() -> ran.add("replica"), pool::add);
+        });
+
+    assertThat(ran).containsExactly("log thread", "replica");
+  }
+
+  private void wakeNonBlocking(Runnable actor) {
+    if (!CallerRunsThread.tryRunNonBlockingActor(actor, pool::add)) {
+      pool.add(actor);
+    }
+  }
+
+  private void onDiskPoolThread(Runnable action) throws InterruptedException {
+    Thread thread =
+        CallerRunsThread.forDiskPool(
+            () -> CallerRunsThread.runInlineIfPossible(action),
+            "disk",
+            new SpareThreads(),
+            nanoClock::get);
+    thread.start();
+    thread.join();
   }
 
   /** A blocking step that exceeds the time limit, and then wakes an actor. */

@@ -37,6 +37,7 @@ class CarriedExecutorTest {
                     thread-pool-executor.fixed-pool-size = 1
                   }
                   peer = ${actors}
+                  members = ${all} { carried.never-blocks = on }
                   """)
               .withFallback(ConfigFactory.load())
               .resolve());
@@ -159,6 +160,26 @@ class CarriedExecutorTest {
     } finally {
       disk.complete(null);
     }
+  }
+
+  @Test
+  void anActorThatNeverBlocksRunsOnTheDiskThreadBeforeThatWaits() throws Exception {
+    ActorRef<GetThreadName> member = spawn(threadNameReporter(), "members");
+    ActorRef<GetThreadName> waiting =
+        spawn(
+            Behaviors.receiveMessage(
+                getThreadName -> {
+                  getThreadName.replyTo().tell(asked(member).get(10, TimeUnit.SECONDS));
+                  return Behaviors.same();
+                }),
+            "actors");
+
+    String where = "";
+    for (int i = 0; !where.contains("actors") && i < 1_000; i++) {
+      where = asked(waiting).get(10, TimeUnit.SECONDS);
+    }
+
+    assertThat(where).contains("actors");
   }
 
   private String askFromPoller(ActorRef<GetThreadName> actor) throws Exception {

@@ -42,8 +42,8 @@ final class CommitQueue {
   private static final long RECLAIM_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * Bounds the sleep before a pending sync, because a writer that finds the disk full does not wake
-   * the log thread from it.
+   * Bounds every sleep. A writer that finds the disk full does not end the sleep before a pending
+   * sync, and a volunteer may be held up before it writes the queue.
    */
   private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -360,10 +360,8 @@ final class CommitQueue {
             false; // timed sleep: writers need not wake this thread for maintenance
         LockSupport.parkNanos(
             this, Math.min(toSync, retryReclaim ? RECLAIM_RETRY_NANOS : MAX_SLEEP_NANOS));
-      } else if (retryReclaim) {
-        LockSupport.parkNanos(this, RECLAIM_RETRY_NANOS);
       } else {
-        LockSupport.park(this);
+        LockSupport.parkNanos(this, retryReclaim ? RECLAIM_RETRY_NANOS : MAX_SLEEP_NANOS);
       }
     }
     parked = false;

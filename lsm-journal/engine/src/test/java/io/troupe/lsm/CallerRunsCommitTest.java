@@ -81,6 +81,18 @@ class CallerRunsCommitTest {
   }
 
   @Test
+  void logThreadWritesIfCallerIsHeldUp() throws Exception {
+    try (Store store = Store.open(directory, StoreOptions.small())) {
+      Index index = store.index("a");
+      store.setVolunteers(this::take);
+
+      CompletableFuture<Long> commit = commitUntilOffered(store, index);
+
+      assertThat(commit.get(10, TimeUnit.SECONDS)).isPositive();
+    }
+  }
+
+  @Test
   void logThreadWritesIfCallerHandsOff() throws Exception {
     try (Store store = Store.open(directory, StoreOptions.small())) {
       Index index = store.index("a");

@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.carry.CallerRunsThread;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
@@ -56,6 +57,9 @@ final class ReplicationBufferPool {
    * @param references the number of releases that free the buffer; at least one
    */
   SharedBuffer copy(MemorySegment from, int references) {
+    if (permits.availablePermits() == 0) {
+      CallerRunsThread.beforeWaiting();
+    }
     permits.acquireUninterruptibly();
     MemorySegment buffer = takeOrAllocate();
     try {

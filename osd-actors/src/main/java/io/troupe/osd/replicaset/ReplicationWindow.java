@@ -1,5 +1,6 @@
 package io.troupe.osd.replicaset;
 
+import io.troupe.actors.carry.CallerRunsThread;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -60,6 +61,7 @@ final class ReplicationWindow {
         return false;
       }
       long before = replies;
+      CallerRunsThread.beforeWaiting();
       try {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - now);
       } catch (InterruptedException e) {
