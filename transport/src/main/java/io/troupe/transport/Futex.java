@@ -44,6 +44,10 @@ final class Futex {
           ? handle()
           : null;
 
+  /** A {@code struct timespec} for each sleeping thread. */
+  private static final ThreadLocal<MemorySegment> TIMEOUT =
+      ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(JAVA_LONG, 2));
+
   private Futex() {}
 
   @SuppressWarnings("restricted")
@@ -63,12 +67,10 @@ final class Futex {
    * Sleeps until a wake-up or the timeout. Returns at once if the word is not the expected value.
    */
   static void sleep(MemorySegment word, int expected, long nanos) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment timeout = arena.allocate(2 * JAVA_LONG.byteSize());
-      timeout.set(JAVA_LONG, 0, TimeUnit.NANOSECONDS.toSeconds(nanos));
-      timeout.set(JAVA_LONG, JAVA_LONG.byteSize(), nanos % TimeUnit.SECONDS.toNanos(1));
-      call(word, WAIT, expected, timeout);
-    }
+    MemorySegment timeout = TIMEOUT.get();
+    timeout.set(JAVA_LONG, 0, TimeUnit.NANOSECONDS.toSeconds(nanos));
+    timeout.set(JAVA_LONG, JAVA_LONG.byteSize(), nanos % TimeUnit.SECONDS.toNanos(1));
+    call(word, WAIT, expected, timeout);
   }
 
   static void wake(MemorySegment word) {

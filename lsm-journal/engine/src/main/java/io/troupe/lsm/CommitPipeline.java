@@ -206,8 +206,12 @@ final class CommitPipeline {
    * throttling and no reads.
    */
   boolean canWriteInline(List<PendingCommit> group) {
-    return group.stream().allMatch(commit -> commit.batch().expectations().isEmpty())
-        && core.views().current().active().bytes() < core.options().memtableBytes()
+    for (PendingCommit commit : group) {
+      if (!commit.batch().expectations().isEmpty()) {
+        return false;
+      }
+    }
+    return core.views().current().active().bytes() < core.options().memtableBytes()
         && !core.memory().isOverdrawn()
         && bytesPerSecond() == WriteThrottlePolicy.UNLIMITED
         && log.fits(group, log.undeclared(indexRegistry.count()));

@@ -8,7 +8,7 @@ import org.agrona.UnsafeApi;
 /**
  * A flag of type {@code intx} in the running JVM. The JDK has no API to change a compiler flag, so
  * this class finds it through the tables that HotSpot exports for debuggers ({@code
- * vmStructs.cpp}). Use it only for flags that the JVM reads anew each time.
+ * vmStructs.cpp}). Use it only for flags that the JVM reads on every use.
  */
 final class HotSpotFlag {
   /** Another release may use a flag differently, so it must be checked against its source first. */

@@ -323,10 +323,10 @@ final class ObjectStoreGroupCommitter {
   }
 
   private void commitTogether(List<CommitRequest> group, boolean reclaims) {
-    Durability strictest =
-        group.stream()
-            .map(CommitRequest::durability)
-            .reduce(Durability.INTERVAL, Durability::strictest);
+    Durability strictest = Durability.INTERVAL;
+    for (CommitRequest r : group) {
+      strictest = strictest.strictest(r.durability());
+    }
     commit(group, reclaims, strictest)
         .whenComplete((sequence, failure) -> group.forEach(r -> finish(r, failure)));
   }

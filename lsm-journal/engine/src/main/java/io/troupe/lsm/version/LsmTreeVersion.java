@@ -37,6 +37,7 @@ public final class LsmTreeVersion {
   private final long walFrom;
   private final long nextFile;
   private final BitSet indicesWithRanges; // indices whose tables have range tombstones
+  private final int maxLevel0;
 
   private LsmTreeVersion(
       List<Index> indices,
@@ -49,6 +50,7 @@ public final class LsmTreeVersion {
     this.flushedSequence = flushedSequence;
     this.walFrom = walFrom;
     this.nextFile = nextFile;
+    this.maxLevel0 = tables.stream().mapToInt(levels -> levels.get(0).size()).max().orElse(0);
     this.indicesWithRanges = new BitSet();
     for (SstableMetadata table : all()) {
       if (table.ranges() > 0) {
@@ -109,11 +111,7 @@ public final class LsmTreeVersion {
 
   /** The largest number of tables on level 0 of any index. */
   public int maxLevel0() {
-    int max = 0;
-    for (List<List<SstableMetadata>> levels : tables) {
-      max = Math.max(max, levels.get(0).size());
-    }
-    return max;
+    return maxLevel0;
   }
 
   /** The size of the tables of a level of an index. */

@@ -1,8 +1,8 @@
 package io.troupe.lsm.group;
 
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /** Reads untrusted bytes sequentially, with bounds checks. */
 final class CheckedByteReader {
@@ -81,17 +81,14 @@ final class CheckedByteReader {
 
   String text(int length) {
     need(length);
-    try {
-      String text =
-          StandardCharsets.UTF_8
-              .newDecoder()
-              .decode(bytes.slice(bytes.position(), length))
-              .toString();
-      bytes.position(bytes.position() + length);
-      return text;
-    } catch (CharacterCodingException e) {
+    byte[] encoded = new byte[length];
+    bytes.get(encoded);
+    String text = new String(encoded, StandardCharsets.UTF_8);
+    // Decoding replaces malformed input, so only valid input survives the round trip.
+    if (!Arrays.equals(text.getBytes(StandardCharsets.UTF_8), encoded)) {
       throw malformed("text that is not UTF-8");
     }
+    return text;
   }
 
   int remaining() {
