@@ -49,6 +49,7 @@ final class LocalReplicaRegistry {
 
   /** One membership in a set. */
   private final class SetMembership {
+    final ReplicationGroupHandle group;
     final ReadOnlyReplicaIndex records;
     final PeerSegmentClient others;
     final ReplicaMaintenanceWorker worker;
@@ -56,6 +57,7 @@ final class LocalReplicaRegistry {
     private boolean hasEnded;
 
     SetMembership(int set, ReplicationGroupHandle group, PeerSegmentClient others) {
+      this.group = group;
       this.records =
           new ReadOnlyReplicaIndex(set, ReplicationGroupBackingStore.of(store), group.id());
       this.others = others;
@@ -270,6 +272,7 @@ final class LocalReplicaRegistry {
             return Result.failed(
                 Errno.EBUSY, "this replica's object index has not caught up with the master");
           }
+          membership(set).group.applyCommitted();
           LockSupport.parkNanos(CATCH_UP.toNanos() / 400);
         }
         return Result.ok(

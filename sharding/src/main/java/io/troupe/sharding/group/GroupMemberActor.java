@@ -295,6 +295,11 @@ final class GroupMemberActor {
           a.member().handOver();
         }
       }
+      case GroupMemberActorMessage.ApplyCommitted _ -> {
+        if (a != null) {
+          a.member().applyCommitted();
+        }
+      }
       case GroupMemberActorMessage.GetAppliedIndex(CompletableFuture<Long> answer) ->
           answer.complete(a == null ? -1L : a.member().applied());
       case GroupMemberActorMessage.Leave l -> leaving = l;

@@ -16,6 +16,8 @@ sealed interface GroupMemberActorMessage {
       GroupMemberId from, GroupMemberId to, ReplicationGroupMessage message, long replicatedToAll)
       implements GroupMemberActorMessage {}
 
+  record ApplyCommitted() implements GroupMemberActorMessage {}
+
   /** The known current members and the desired members. */
   record SetDesiredMembers(List<NodeId> members, List<NodeId> wanted)
       implements GroupMemberActorMessage {

@@ -146,6 +146,11 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
     return done.whenComplete((index, failure) -> pending.remove(proposal));
   }
 
+  /** Makes a follower apply its committed entries now, instead of in its next batch. */
+  public void applyCommitted() {
+    member.tell(new GroupMemberActorMessage.ApplyCommitted());
+  }
+
   /**
    * Fails all pending proposals, because the member's actor has stopped and its mailbox is lost.
    */

@@ -20,6 +20,11 @@ final class LogApplier {
 
   private static final long BATCH_BYTES = 1 << 20;
 
+  /** A batch of this many small entries costs little more than a batch of one. */
+  private static final int FULL_BATCH_ENTRIES = 16;
+
+  private static final long FULL_BATCH_BYTES = 128 << 10;
+
   private final ReplicationGroupBackingStore store;
   private final GroupMemberExecutor thread;
   private final ReplicatedLogStore log;
@@ -30,10 +35,6 @@ final class LogApplier {
   private final Runnable onProgress;
   private LogPositionWithMembership applied;
   private long committed;
-
-  /** The highest commit index that was deferred. */
-  private long deferred;
-
   private boolean reading;
   private boolean paused;
   private @Nullable Runnable whenIdle;
@@ -71,14 +72,12 @@ final class LogApplier {
     step();
   }
 
-  /** Records a commit index for {@link #applyDeferred}. */
-  void defer(long index) {
-    deferred = Math.max(deferred, index);
-  }
-
-  void applyDeferred() {
-    if (deferred > committed) {
-      commit(deferred);
+  /** Advances the commit index only if the new entries fill a batch, or have left the cache. */
+  void commitIfBatchIsFull(long index) {
+    long entries = index - committed;
+    if (entries >= FULL_BATCH_ENTRIES
+        || logEntryCache.read(committed + 1, index, FULL_BATCH_BYTES).size() < entries) {
+      commit(index);
     }
   }
 
@@ -148,10 +147,7 @@ final class LogApplier {
 
   private void apply(List<ReplicatedLogEntry> entries) {
     List<ReplicatedLogEntry> fitting = new ArrayList<>(entries);
-    long bytes = 0;
-    for (ReplicatedLogEntry entry : entries) {
-      bytes += LogEntryFormat.bytes(entry);
-    }
+    long bytes = LogEntryFormat.bytes(entries);
     while (true) {
       var batch = new WriteBatch().reclaiming().reserve(bytes);
       int folded = addToBatch(batch, fitting);

@@ -10,6 +10,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
 
 /**
  * The stored format of a log entry, whose key holds its index.
@@ -98,5 +99,13 @@ final class LogEntryFormat {
           case Members(var membership) ->
               (long) ReplicatedLogMetadataFormat.membership(membership).length;
         };
+  }
+
+  static long bytes(List<ReplicatedLogEntry> entries) {
+    long bytes = 0;
+    for (ReplicatedLogEntry entry : entries) {
+      bytes += bytes(entry);
+    }
+    return bytes;
   }
 }

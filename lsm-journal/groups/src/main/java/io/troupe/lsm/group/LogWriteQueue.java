@@ -75,10 +75,7 @@ final class LogWriteQueue {
   }
 
   void entries(ReplicatedLogAction.PersistEntries effect) {
-    long size = 0;
-    for (ReplicatedLogEntry entry : effect.entries()) {
-      size += LogEntryFormat.bytes(entry);
-    }
+    long size = LogEntryFormat.bytes(effect.entries());
     bytes += size;
     queue.add(new Entries(effect.ticket(), effect.truncateFrom(), effect.entries(), size));
     writeNextBatch();

@@ -211,12 +211,17 @@ public final class ReplicationGroupMember implements AutoCloseable {
           applyCommitter.onTick();
           trimCommitter.onTick();
           stagingCommitter.onTick();
-          applier.applyDeferred(); // a full disk may hold the log write up
+          applier.commit(core.committed());
           sender.onTick(now);
           receiver.onTick(now);
           input(new ReplicatedLogInput.SpaceStatus(store.hasSpace()));
           input(new ReplicatedLogInput.Tick());
         });
+  }
+
+  /** Starts to apply the committed entries that a follower is collecting for a batch. */
+  public void applyCommitted() {
+    guarded(() -> applier.commit(core.committed()));
   }
 
   /** See {@link ReplicatedLog#setDelayAllowance}. */
@@ -598,14 +603,15 @@ public final class ReplicationGroupMember implements AutoCloseable {
   private void persisted(long ticket) {
     logEntryCache.trim(persist.pendingFrom());
     input(new ReplicatedLogInput.Persisted(ticket));
-    applier.applyDeferred();
+    applier.commitIfBatchIsFull(core.committed());
   }
 
-  /** The master waits for a follower's log write, so that write goes first. */
+  /**
+   * The master waits for a follower's log write, but not for its state. A follower that is writing
+   * therefore applies later and in batches: after a write, or at the next tick.
+   */
   private void onCommitted(long index) {
-    if (persist.bytes() > 0 && !isMaster()) {
-      applier.defer(index);
-    } else {
+    if (persist.bytes() == 0 || isMaster()) {
       applier.commit(index);
     }
   }
@@ -621,6 +627,9 @@ public final class ReplicationGroupMember implements AutoCloseable {
     if (!snapshotInstaller.isActive()) {
       trim.applied(applied);
     }
+    // No member reads these entries again. If they stayed, they would fill the old generation.
+    long unneeded = Math.min(applied, trim.replicatedToAll());
+    logEntryCache.trimTo(0, Math.min(persist.pendingFrom(), unneeded + 1));
   }
 
   private void stopServing() {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.replicated.LogPosition;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a follower applies committed entries. Without a cache, that starts with a read. */
@@ -29,6 +31,33 @@ final class LogApplierTest {
 
     follower.settle();
     assertThat(follower.member().applied()).isEqualTo(1);
+  }
+
+  @Test
+  void appliesCachedEntriesInBatchesAndTheRestAtATick() throws IOException {
+    var busy = new ReplicationGroupMemberFixture(1 << 20);
+    List<Long> applied = new ArrayList<>();
+    for (int index = 1; index <= 40; index++) {
+      LogPosition after = index == 1 ? LogPosition.START : new LogPosition(1, index - 1);
+      busy.receive(A, append(1, after, index, index - 1));
+      busy.settle();
+      applied.add(busy.member().applied());
+    }
+    assertThat(applied.stream().distinct()).containsExactly(0L, 16L, 32L);
+
+    busy.member().tick();
+    busy.settle();
+
+    assertThat(busy.member().applied()).isEqualTo(39);
+  }
+
+  @Test
+  void appliesAtOnceOnRequest() {
+    receiveTwoEntries();
+
+    follower.member().applyCommitted();
+
+    assertThat(follower.hasPendingReads()).isTrue();
   }
 
   @Test

@@ -29,18 +29,7 @@ final class ReplicationGroupMemberFixture implements GroupMemberOutputListener {
   static final VoterConfiguration ALL = VoterConfiguration.of(A, SELF, C);
 
   /** Disables the cache for entries that are on disk. */
-  static final ReplicationGroupSettings SETTINGS =
-      new ReplicationGroupSettings(
-          GROUP,
-          SELF,
-          GroupSimWorkload.RANGES,
-          new LogReplicationSettings(100, 64),
-          new LogRetentionLimits(1000, 1 << 20),
-          100,
-          1 << 20,
-          0,
-          1 << 20,
-          200);
+  static final ReplicationGroupSettings SETTINGS = settings(0);
 
   /** A message that the member sent. */
   record Sent(GroupMemberId to, ReplicationGroupMessage message) {}
@@ -50,6 +39,7 @@ final class ReplicationGroupMemberFixture implements GroupMemberOutputListener {
   /** The member's clock. */
   long now;
 
+  private final ReplicationGroupSettings settings;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final ArrayDeque<Runnable> reads = new ArrayDeque<>();
   private SimLsmDisk disk = new SimLsmDisk(1, 1L << 30);
@@ -57,14 +47,33 @@ final class ReplicationGroupMemberFixture implements GroupMemberOutputListener {
   private ReplicationGroupMember member;
 
   ReplicationGroupMemberFixture() throws IOException {
+    this(0);
+  }
+
+  ReplicationGroupMemberFixture(long cacheBytes) throws IOException {
+    settings = settings(cacheBytes);
     store = SimLsmStore.open(disk);
     GroupMemberStorageLifecycle.create(store, GROUP, ALL);
     member = start();
   }
 
+  private static ReplicationGroupSettings settings(long cacheBytes) {
+    return new ReplicationGroupSettings(
+        GROUP,
+        SELF,
+        GroupSimWorkload.RANGES,
+        new LogReplicationSettings(100, 64),
+        new LogRetentionLimits(1000, 1 << 20),
+        100,
+        1 << 20,
+        cacheBytes,
+        1 << 20,
+        200);
+  }
+
   private ReplicationGroupMember start() {
     return new ReplicationGroupMember(
-        GroupMemberStorageLifecycle.load(store, SETTINGS),
+        GroupMemberStorageLifecycle.load(store, settings),
         tasks::add,
         reads::add,
         () -> now,
