@@ -43,8 +43,8 @@ public final class CallerRunsThread extends Thread {
    * A step that waits for a disk.
    *
    * @param isRead whether it may wait again after it has woken an actor
-   * @param isOfNestedActor whether a non-blocking actor waits for it, so that it must not wait for
-   *     other disk work
+   * @param isOfNestedActor whether a non-blocking actor queued it in the middle of disk work. Such
+   *     a step must not wait for the rest of that work
    */
   private record BlockingStep(
       Runnable inline, Runnable fallback, boolean isRead, boolean isOfNestedActor) {}
