@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class MrcMasterCrashTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MRCS = 3;
+  private static final int MAX_CRASHES = 3;
+  private static final String CRASH_NOTICE = "event=crash-notice";
 
   @TempDir Path dir;
   private Path mount = Path.of("");
@@ -98,25 +101,30 @@ final class MrcMasterCrashTest {
     return running.stream().map(TroupeProcess::output).collect(Collectors.joining("\n\n"));
   }
 
+  private void replaceMaster(
+      RenameWorkload application, Consumer<TroupeProcess> fault, NodeLaunchMode replacement)
+      throws IOException {
+    int master = master("group ");
+    assertThat(master).as(outputs()).isNotNegative();
+    fault.accept(mrcs.get(master));
+    TestConditionPoller.holds("another master", LIMIT, () -> master("group ") >= 0);
+    application.await(50);
+    mrcs.set(master, mrc(replacement, master));
+    application.await(20);
+  }
+
   @Test
   void failoverOnlyPausesTheApplication() throws Exception {
     RenameWorkload application = new RenameWorkload(mount, LIMIT, this::outputs);
     application.await(50);
 
-    for (int round = 0; round < 2; round++) {
-      int master = master("group ");
-      assertThat(master).as(outputs()).isNotNegative();
-      if (round == 0) {
-        mrcs.get(master).crash();
-        TestConditionPoller.holds(
-            "a crash notice", LIMIT, () -> outputs().contains("event=crash-notice"));
-      } else {
-        mrcs.get(master).kill();
-      }
-      application.await(50);
-      mrcs.set(master, mrc(round == 0 ? OWN_PROCESS : TEST_JVM, master));
-      application.await(20);
+    // A notice is logged only if it ends a lease. On a busy machine, the lease can expire before
+    // the killed process has exited.
+    for (int i = 0; i < MAX_CRASHES && !outputs().contains(CRASH_NOTICE); i++) {
+      replaceMaster(application, TroupeProcess::crash, OWN_PROCESS);
     }
+    assertThat(outputs()).contains(CRASH_NOTICE);
+    replaceMaster(application, TroupeProcess::kill, TEST_JVM);
     application.stop();
 
     System.out.println("longest pause: " + application.longestPause());
