@@ -52,6 +52,7 @@ final class KernelCoherenceTest {
   private final MemoryFileSystem fs = MemoryFileSystem.inline();
   private final CompletableFuture<OuterCache> cache = new CompletableFuture<>();
   private volatile long nameNanos = Long.MAX_VALUE;
+  private volatile long missNanos;
   private volatile FileSystemInterceptor.Interception interception =
       (method, arguments) -> Optional.empty();
   private final FileSystemInterceptor calls =
@@ -77,6 +78,11 @@ final class KernelCoherenceTest {
     @Override
     public long validNanos(long directory, Name name, long inode) {
       return nameNanos;
+    }
+
+    @Override
+    public long missesValidNanos(long directory) {
+      return missNanos;
     }
   }
 
@@ -305,6 +311,29 @@ final class KernelCoherenceTest {
 
       value(fs.makeDirectory(1, Name.of(name), 0755, Caller.ROOT));
       recall(DelegationCacheKeys.ofName(1, Name.of(name)));
+
+      assertThat(root.resolve(name)).exists();
+    }
+  }
+
+  @Test
+  void aNameMissingFromAnOwnDirectoryIsCachedUntilTheDirectoryIsRecalled() {
+    nameNanos = 0;
+    missNanos = Long.MAX_VALUE;
+    TestConditionPoller.holds(
+        "the kernel answers a lookup itself",
+        LIMIT,
+        () -> {
+          long before = calls.calls("lookup");
+          return Files.notExists(root.resolve("never")) && calls.calls("lookup") == before;
+        });
+
+    for (int i = 0; i < 10; i++) {
+      String name = "n" + i;
+      assertThat(root.resolve(name)).doesNotExist();
+
+      value(fs.makeDirectory(1, Name.of(name), 0755, Caller.ROOT));
+      recall(1L);
 
       assertThat(root.resolve(name)).exists();
     }

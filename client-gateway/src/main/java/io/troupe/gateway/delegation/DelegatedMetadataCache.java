@@ -30,8 +30,8 @@ import java.util.stream.Stream;
  * The metadata that a client caches under its delegations. It caches what the client reads or
  * changes during a delegation lease, unless a recall or one of its own changes comes between
  * request and reply. The caller must check that the lease is still valid. No I/O, no clock.
- * Confined to the gateway actor, except for {@link #publishedAttributes} and {@link
- * #publishedEntry}.
+ * Confined to the gateway actor, except for {@link #publishedAttributes}, {@link #publishedEntry}
+ * and {@link #isOwnDirectory}.
  */
 final class DelegatedMetadataCache {
   /** The target of a name that is not cached. */
@@ -134,6 +134,11 @@ final class DelegatedMetadataCache {
     return isSettled(DelegationCacheKeys.ofName(directory, name))
         ? entry(directory, name)
         : UNKNOWN;
+  }
+
+  /** Whether this client created the directory, and has held its delegation ever since. */
+  boolean isOwnDirectory(long directory) {
+    return table.inode(directory).filter(d -> d.isOwnDirectory).isPresent();
   }
 
   /**
@@ -379,6 +384,7 @@ final class DelegatedMetadataCache {
     DelegatedMetadataTable.Inode inode = table.insert(a.inode());
     inode.hasOnlyInheritedXattrs = true;
     inode.isComplete = a.isDirectory();
+    inode.isOwnDirectory = a.isDirectory();
     inode.listing = a.isDirectory() ? CachedDirectoryListing.ofNewDirectory(stamp, parent) : null;
     return inode;
   }

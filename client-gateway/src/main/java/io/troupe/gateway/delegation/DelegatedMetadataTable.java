@@ -53,6 +53,9 @@ final class DelegatedMetadataTable {
     /** Whether the inode is a directory whose names are all cached. */
     boolean isComplete;
 
+    /** Whether the directory has been complete ever since this client created it. */
+    volatile boolean isOwnDirectory;
+
     /** The cached part of a directory's listing. */
     @Nullable CachedDirectoryListing listing;
 
@@ -157,8 +160,12 @@ final class DelegatedMetadataTable {
   }
 
   void markIncomplete(long directory) {
-    inode(directory).ifPresent(d -> d.isComplete = false);
-    dropListing(directory);
+    Inode inode = inodes.get(directory);
+    if (inode != null) {
+      inode.isOwnDirectory = false;
+      inode.isComplete = false;
+      inode.listing = null;
+    }
   }
 
   /** Caches a name that this client has changed. */

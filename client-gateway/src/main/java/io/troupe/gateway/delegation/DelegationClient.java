@@ -257,6 +257,12 @@ public final class DelegationClient implements Delegations {
     return cache.publishedEntry(directory, name) == inode ? remaining : 0;
   }
 
+  @Override
+  public long missesValidNanos(long directory) {
+    long remaining = remainingNanos(directory);
+    return cache.isOwnDirectory(directory) ? remaining : 0;
+  }
+
   private boolean isShared(long inode) {
     return context.timer().nanos() - sharedUntil[DelegationCacheKeys.slot(inode, SHARED_SLOT_BITS)]
         < 0;

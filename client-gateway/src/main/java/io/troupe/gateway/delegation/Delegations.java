@@ -35,6 +35,14 @@ public interface Delegations {
     return 0;
   }
 
+  /**
+   * Returns how long the names that are missing from a directory may be cached unless the directory
+   * is recalled. That is 0 unless this client created it, and no other client has changed it.
+   */
+  default long missesValidNanos(long directory) {
+    return 0;
+  }
+
   /** Returns all delegations once the cache is gone, so that no other client waits for this one. */
   default CompletionStage<Void> end() {
     return CompletableFuture.completedFuture(null);

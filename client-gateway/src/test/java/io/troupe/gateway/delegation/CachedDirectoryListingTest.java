@@ -2,8 +2,10 @@ package io.troupe.gateway.delegation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
@@ -45,6 +47,31 @@ final class CachedDirectoryListingTest {
 
     assertThat(listing.applyOwnChange(Name.of("other"), true)).isTrue();
     assertThat(listing.applyOwnChange(name, true)).isFalse();
+  }
+
+  @Test
+  void aNewDirectoryIsTheClientsOwnOnlyUntilItsFirstRecall() {
+    FileTime time = FileTime.EPOCH;
+    Attributes made =
+        new Attributes(DIRECTORY, FileType.DIRECTORY.bits(), 2, 0, 0, 0, 0, 0, time, time, time);
+    DelegatedMetadataCache cache =
+        new DelegatedMetadataCache(EnumSet.allOf(DelegationClientSafetyRule.class));
+    cache.beginLease(0);
+    var mkdir = new VolumeCommand.MakeDirectory(1, Name.of("d"), 0755, Caller.ROOT, nobody());
+    cache.endChange(cache.beginChange(0, mkdir), Result.ok(made), true);
+    assertThat(cache.isOwnDirectory(DIRECTORY)).isTrue();
+    assertThat(cache.isOwnDirectory(1)).isFalse();
+
+    cache.onRecall(
+        new DelegationRecall(1, DelegationRecall.Cause.CHANGED, List.of(DIRECTORY), List.of()));
+    cache.onReadReply(
+        0,
+        cache.stamp(),
+        new VolumeCommand.ReadDirectory(DIRECTORY, 0, 10, nobody()),
+        Result.ok(new DirectoryPage(List.of(), 1, true)));
+
+    assertThat(cache.isEmpty(DIRECTORY)).isTrue();
+    assertThat(cache.isOwnDirectory(DIRECTORY)).isFalse();
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -104,6 +105,7 @@ public final class KernelCacheCoordinator implements OuterCache {
       pages.recalled(cacheKey).ifPresent(dropped::add);
     }
     dropped.add(names.recalled(cacheKeys, changed));
+    dropped.add(names.briefMissesExpired(new HashSet<>(cacheKeys)::contains));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 
@@ -120,6 +122,7 @@ public final class KernelCacheCoordinator implements OuterCache {
         .forEach(inode -> attributes.recalled(inode).ifPresent(dropped::add));
     pages.inodes(isInPartition).forEach(pages::recalled);
     dropped.add(names.recalled(names.subjects(isInPartition), false));
+    dropped.add(names.briefMissesExpired(isInPartition));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 

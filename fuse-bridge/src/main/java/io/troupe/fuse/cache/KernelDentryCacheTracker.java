@@ -49,6 +49,7 @@ public final class KernelDentryCacheTracker {
   private final KernelDentryRenamer renames;
   private final NegativeDentryInvalidationProbe probe =
       new NegativeDentryInvalidationProbe(System.nanoTime());
+  private final KernelBriefMissTracker briefMisses;
   private final Map<Long, CacheEntry> cached = new HashMap<>();
   private final long[] busyUntil = new long[1 << BUSY_BITS];
 
@@ -65,6 +66,7 @@ public final class KernelDentryCacheTracker {
     this.expiresNames = expiresNames;
     this.directories = directories;
     this.renames = renames;
+    this.briefMisses = new KernelBriefMissTracker(delegations, System::nanoTime);
     Arrays.fill(busyUntil, System.nanoTime());
   }
 
@@ -88,7 +90,17 @@ public final class KernelDentryCacheTracker {
     if (!SnapshotInodeNumbers.isLive(inode)) {
       return KernelCacheTimeout.NONE;
     }
+    if (inode != 0) {
+      briefMisses.exists(directory, name);
+    }
+    KernelCacheTimeout timeout = grantDelegatedName(directory, name, inode);
+    return inode == 0 && timeout.isNone() && !maxTimeout.isNone()
+        ? KernelCacheTimeout.ofNanos(
+            Math.min(maxTimeout.toNanos(), briefMisses.grant(directory, name)))
+        : timeout;
+  }
 
+  private KernelCacheTimeout grantDelegatedName(long directory, Name name, long inode) {
     // Kernels without EXPIRE_ONLY are older than the fault that the probe looks for.
     if (!probe.hasPassed() && expiresNames.getAsBoolean()) {
       if (inode == 0) {
@@ -216,6 +228,13 @@ public final class KernelDentryCacheTracker {
         .filter(e -> directories.test(e.getValue().directory()))
         .map(Map.Entry::getKey)
         .toList();
+  }
+
+  /** Completes when the kernel has no briefly cached missing name of these directories left. */
+  CompletableFuture<Void> briefMissesExpired(LongPredicate directories) {
+    long remainingNanos = briefMisses.remainingNanos(directories);
+    return KernelCacheCoordinator.completeBy(
+        new CompletableFuture<>(), System.nanoTime() + remainingNanos);
   }
 
   /**

@@ -84,6 +84,19 @@ final class CoherentMountsTest {
     }
   }
 
+  @Test
+  void aNameMissingFromANewDirectoryAppearsWhenAnotherMountCreatesIt() throws IOException {
+    for (int i = 0; i < PAIRS; i++) {
+      List<Path> in = directory("new" + i);
+      assertThat(in.get(1)).isDirectory();
+      assertThat(in.getFirst().resolve("f")).doesNotExist();
+
+      Files.createFile(in.get(1).resolve("f"));
+
+      assertThat(in.getFirst().resolve("f")).exists();
+    }
+  }
+
   /** Covers equal and changed sizes, and both prefetched and directly read data. */
   @Test
   void aScanShowsFilesThatAnotherMountHasRewritten() throws IOException {
