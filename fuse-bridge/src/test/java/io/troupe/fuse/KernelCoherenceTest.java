@@ -320,12 +320,16 @@ final class KernelCoherenceTest {
   void aNameMissingFromAnOwnDirectoryIsCachedUntilTheDirectoryIsRecalled() {
     nameNanos = 0;
     missNanos = Long.MAX_VALUE;
+    recall(DelegationCacheKeys.ofName(1, Name.of("f"))); // a lost lease would wait for its expiry
     TestConditionPoller.holds(
         "the kernel answers a lookup itself",
         LIMIT,
         () -> {
+          boolean isMissing = Files.notExists(root.resolve("never"));
           long before = calls.calls("lookup");
-          return Files.notExists(root.resolve("never")) && calls.calls("lookup") == before;
+          return isMissing
+              && Files.notExists(root.resolve("never"))
+              && calls.calls("lookup") == before;
         });
 
     for (int i = 0; i < 10; i++) {
@@ -333,7 +337,11 @@ final class KernelCoherenceTest {
       assertThat(root.resolve(name)).doesNotExist();
 
       value(fs.makeDirectory(1, Name.of(name), 0755, Caller.ROOT));
-      recall(1L);
+      if (i % 2 == 0) {
+        recall(1L);
+      } else {
+        cache.join().lost(0).toCompletableFuture().join();
+      }
 
       assertThat(root.resolve(name)).exists();
     }

@@ -136,7 +136,7 @@ final class DelegatedMetadataCache {
         : UNKNOWN;
   }
 
-  /** Whether this client created the directory, and has held its delegation ever since. */
+  /** Whether this client created the directory, and has known all its names ever since. */
   boolean isOwnDirectory(long directory) {
     return table.inode(directory).filter(d -> d.isOwnDirectory).isPresent();
   }

@@ -37,7 +37,7 @@ public interface Delegations {
 
   /**
    * Returns how long the names that are missing from a directory may be cached unless the directory
-   * is recalled. That is 0 unless this client created it, and no other client has changed it.
+   * is recalled. The result is 0 unless this client created it, and no other client has changed it.
    */
   default long missesValidNanos(long directory) {
     return 0;

@@ -2,6 +2,7 @@ package io.troupe.gateway.delegation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.delegation.DelegationRecall;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -72,6 +73,17 @@ final class CachedDirectoryListingTest {
 
     assertThat(cache.isEmpty(DIRECTORY)).isTrue();
     assertThat(cache.isOwnDirectory(DIRECTORY)).isFalse();
+  }
+
+  @Test
+  void anIncompleteDirectoryIsNoLongerTheClientsOwn() {
+    DelegatedMetadataTable table = new DelegatedMetadataTable();
+    table.insert(DIRECTORY).isOwnDirectory = true;
+    table.insert(DIRECTORY, Name.of("child"), CHILD);
+
+    table.invalidate(DelegationCacheKeys.ofName(DIRECTORY, Name.of("child")));
+
+    assertThat(table.inode(DIRECTORY).orElseThrow().isOwnDirectory).isFalse();
   }
 
   @Test

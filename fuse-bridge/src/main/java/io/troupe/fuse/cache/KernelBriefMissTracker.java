@@ -4,9 +4,12 @@ import io.troupe.actors.fs.Name;
 import io.troupe.gateway.delegation.Delegations;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
-import java.util.function.LongSupplier;
 
 /**
  * Lets the kernel briefly cache the names that are missing from a directory that this mount
@@ -18,17 +21,32 @@ import java.util.function.LongSupplier;
 final class KernelBriefMissTracker {
   static final long TIMEOUT_NANOS = Duration.ofMillis(10).toNanos();
 
-  private record Miss(long directory, Name name) {}
+  /** The kernel rounds a timeout up to ticks of at most 10 ms, and the last tick is still valid. */
+  private static final long EXPIRY_NANOS = TIMEOUT_NANOS + Duration.ofMillis(20).toNanos();
+
+  private record Miss(Name name, long untilNanos) {}
 
   private final Delegations delegations;
-  private final LongSupplier nanoClock;
+  private final BiFunction<Long, Name, CompletableFuture<?>> lookupBarrier;
+  private final long maxReplyNanos;
 
-  /** When the kernel's entry of each name has certainly expired, in ascending order. */
-  private final SequencedMap<Miss, Long> expiries = new LinkedHashMap<>();
+  /** The latest miss of each directory, oldest first. */
+  private final SequencedMap<Long, Miss> latest = new LinkedHashMap<>();
 
-  KernelBriefMissTracker(Delegations delegations, LongSupplier nanoClock) {
+  /**
+   * Creates a tracker.
+   *
+   * @param lookupBarrier completes when the kernel has processed the replies to the lookups that
+   *     are pending in a directory
+   * @param maxReplyNanos how long the kernel can take to process a reply
+   */
+  KernelBriefMissTracker(
+      Delegations delegations,
+      BiFunction<Long, Name, CompletableFuture<?>> lookupBarrier,
+      long maxReplyNanos) {
     this.delegations = delegations;
-    this.nanoClock = nanoClock;
+    this.lookupBarrier = lookupBarrier;
+    this.maxReplyNanos = maxReplyNanos;
   }
 
   /** Returns how long the kernel may cache a name that a lookup has not found; 0 for not at all. */
@@ -36,30 +54,43 @@ final class KernelBriefMissTracker {
     if (delegations.missesValidNanos(directory) <= 0) {
       return 0;
     }
-    track(new Miss(directory, name));
+    track(directory, name);
     return Math.min(TIMEOUT_NANOS, delegations.missesValidNanos(directory));
   }
 
-  private synchronized void track(Miss miss) {
-    long now = nanoClock.getAsLong();
-    while (!expiries.isEmpty() && expiries.firstEntry().getValue() - now < 0) {
-      expiries.pollFirstEntry();
+  private synchronized void track(long directory, Name name) {
+    long now = System.nanoTime();
+    while (!latest.isEmpty() && latest.firstEntry().getValue().untilNanos() - now < 0) {
+      latest.pollFirstEntry();
     }
-    expiries.putLast(miss, now + TIMEOUT_NANOS + KernelCacheCoordinator.SLACK_NANOS);
+    latest.putLast(directory, new Miss(name, now + maxReplyNanos + EXPIRY_NANOS));
   }
 
-  /** Forgets a name before the reply that tells the kernel that it exists. */
-  synchronized void exists(long directory, Name name) {
-    expiries.remove(new Miss(directory, name));
+  synchronized List<Long> directories(LongPredicate filter) {
+    return latest.keySet().stream().filter(filter::test).toList();
   }
 
-  /** Returns how long the kernel may still have a missing name of one of the directories. */
-  synchronized long remainingNanos(LongPredicate directories) {
-    for (var entry : expiries.reversed().entrySet()) {
-      if (directories.test(entry.getKey().directory())) {
-        return Math.max(0, entry.getValue() - nanoClock.getAsLong());
-      }
-    }
-    return 0;
+  private synchronized Optional<Miss> latestMiss(long directory) {
+    return Optional.ofNullable(latest.get(directory))
+        .filter(miss -> miss.untilNanos() - System.nanoTime() > 0);
+  }
+
+  /**
+   * Returns the wait for the expiry of the directory's missing names, if the kernel may have any.
+   */
+  Optional<CompletableFuture<Void>> recalled(long directory) {
+    return latestMiss(directory).map(miss -> awaitExpiry(directory, miss));
+  }
+
+  /** The kernel starts a timeout only when it processes the reply, so the barrier comes first. */
+  private CompletableFuture<Void> awaitExpiry(long directory, Miss miss) {
+    CompletableFuture<Void> expired =
+        lookupBarrier
+            .apply(directory, miss.name())
+            .thenCompose(
+                _ ->
+                    KernelCacheCoordinator.completeBy(
+                        new CompletableFuture<>(), System.nanoTime() + EXPIRY_NANOS));
+    return KernelCacheCoordinator.completeBy(expired, miss.untilNanos());
   }
 }

@@ -9,7 +9,6 @@ import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -103,9 +102,9 @@ public final class KernelCacheCoordinator implements OuterCache {
     for (long cacheKey : cacheKeys) {
       attributes.recalled(cacheKey).ifPresent(dropped::add);
       pages.recalled(cacheKey).ifPresent(dropped::add);
+      names.briefMisses().recalled(cacheKey).ifPresent(dropped::add);
     }
     dropped.add(names.recalled(cacheKeys, changed));
-    dropped.add(names.briefMissesExpired(new HashSet<>(cacheKeys)::contains));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 
@@ -121,8 +120,10 @@ public final class KernelCacheCoordinator implements OuterCache {
         .inodes(isInPartition)
         .forEach(inode -> attributes.recalled(inode).ifPresent(dropped::add));
     pages.inodes(isInPartition).forEach(pages::recalled);
+    for (long directory : names.briefMisses().directories(isInPartition)) {
+      names.briefMisses().recalled(directory).ifPresent(dropped::add);
+    }
     dropped.add(names.recalled(names.subjects(isInPartition), false));
-    dropped.add(names.briefMissesExpired(isInPartition));
     return CompletableFuture.allOf(dropped.toArray(CompletableFuture<?>[]::new));
   }
 

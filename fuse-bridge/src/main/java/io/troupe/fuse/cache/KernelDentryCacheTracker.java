@@ -34,6 +34,9 @@ public final class KernelDentryCacheTracker {
   /** A rename across partitions recalls its names before the new one can be looked up. */
   private static final long FOLLOW_NANOS = Duration.ofMillis(250).toNanos();
 
+  /** Bounds the wait for a directory's lock when briefly cached names are recalled. */
+  private static final long MAX_REPLY_NANOS = Duration.ofSeconds(1).toNanos();
+
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   /** Exceeds the number of delegations, because the targets of failed renames are tracked too. */
@@ -66,7 +69,14 @@ public final class KernelDentryCacheTracker {
     this.expiresNames = expiresNames;
     this.directories = directories;
     this.renames = renames;
-    this.briefMisses = new KernelBriefMissTracker(delegations, System::nanoTime);
+    // The notification needs the directory's lock, which a pending lookup holds.
+    this.briefMisses =
+        new KernelBriefMissTracker(
+            delegations,
+            (directory, name) ->
+                notifier.invalidateEntry(
+                    directory, name, FuseInvalidateEntryNotification.EXPIRE_ONLY),
+            MAX_REPLY_NANOS);
     Arrays.fill(busyUntil, System.nanoTime());
   }
 
@@ -90,14 +100,15 @@ public final class KernelDentryCacheTracker {
     if (!SnapshotInodeNumbers.isLive(inode)) {
       return KernelCacheTimeout.NONE;
     }
-    if (inode != 0) {
-      briefMisses.exists(directory, name);
-    }
     KernelCacheTimeout timeout = grantDelegatedName(directory, name, inode);
-    return inode == 0 && timeout.isNone() && !maxTimeout.isNone()
+    return inode == 0 && timeout.isNone() && !maxTimeout.isNone() && expiresNames.getAsBoolean()
         ? KernelCacheTimeout.ofNanos(
             Math.min(maxTimeout.toNanos(), briefMisses.grant(directory, name)))
         : timeout;
+  }
+
+  KernelBriefMissTracker briefMisses() {
+    return briefMisses;
   }
 
   private KernelCacheTimeout grantDelegatedName(long directory, Name name, long inode) {
@@ -228,13 +239,6 @@ public final class KernelDentryCacheTracker {
         .filter(e -> directories.test(e.getValue().directory()))
         .map(Map.Entry::getKey)
         .toList();
-  }
-
-  /** Completes when the kernel has no briefly cached missing name of these directories left. */
-  CompletableFuture<Void> briefMissesExpired(LongPredicate directories) {
-    long remainingNanos = briefMisses.remainingNanos(directories);
-    return KernelCacheCoordinator.completeBy(
-        new CompletableFuture<>(), System.nanoTime() + remainingNanos);
   }
 
   /**

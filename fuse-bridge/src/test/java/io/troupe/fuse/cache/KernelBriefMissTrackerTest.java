@@ -1,79 +1,71 @@
 package io.troupe.fuse.cache;
 
 import static io.troupe.fuse.cache.KernelBriefMissTracker.TIMEOUT_NANOS;
-import static io.troupe.fuse.cache.KernelCacheCoordinator.SLACK_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.Name;
 import io.troupe.gateway.delegation.Delegations;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 final class KernelBriefMissTrackerTest {
   private static final long DIRECTORY = 7;
-  private static final Name A = Name.of("a");
-  private static final Name B = Name.of("b");
+  private static final Name NAME = Name.of("a");
+  private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  private long now;
+  private final CompletableFuture<Void> barrier = new CompletableFuture<>();
   private LongSupplier validNanos = () -> Long.MAX_VALUE;
-  private final KernelBriefMissTracker misses =
-      new KernelBriefMissTracker(
-          new Delegations() {
-            @Override
-            public long missesValidNanos(long directory) {
-              return validNanos.getAsLong();
-            }
-          },
-          () -> now);
+  private final KernelBriefMissTracker misses = tracker(Duration.ofHours(1));
 
-  private long recallWait() {
-    return misses.remainingNanos(directory -> directory == DIRECTORY);
+  private KernelBriefMissTracker tracker(Duration maxReply) {
+    return new KernelBriefMissTracker(
+        new Delegations() {
+          @Override
+          public long missesValidNanos(long directory) {
+            return validNanos.getAsLong();
+          }
+        },
+        (directory, name) -> barrier,
+        maxReply.toNanos());
   }
 
   @Test
-  void aRecallWaitsForTheLatestMissOfItsDirectory() {
-    assertThat(misses.grant(DIRECTORY, A)).isEqualTo(TIMEOUT_NANOS);
-    now = 1;
-    misses.grant(DIRECTORY, B);
-    now = 2;
-    misses.grant(DIRECTORY, A);
-    now = 5;
-    misses.grant(DIRECTORY + 1, A);
+  void aRecallWaitsUntilTheKernelHasProcessedPendingLookups() {
+    assertThat(misses.grant(DIRECTORY, NAME)).isEqualTo(TIMEOUT_NANOS);
 
-    assertThat(recallWait()).isEqualTo(TIMEOUT_NANOS + SLACK_NANOS - 3);
-    now += TIMEOUT_NANOS + SLACK_NANOS;
-    assertThat(recallWait()).isZero();
+    assertThat(misses.recalled(DIRECTORY + 1)).isEmpty();
+    CompletableFuture<Void> expired = misses.recalled(DIRECTORY).orElseThrow();
+    assertThat(expired.copy()).failsWithin(Duration.ofNanos(10 * TIMEOUT_NANOS));
+
+    barrier.complete(null);
+    assertThat(expired).succeedsWithin(LIMIT);
   }
 
   @Test
-  void aRecallDoesNotWaitForNamesThatWereCreatedSince() {
-    misses.grant(DIRECTORY, A);
-    misses.grant(DIRECTORY, B);
+  void aLockCycleDoesNotBlockARecall() {
+    KernelBriefMissTracker impatient = tracker(Duration.ofMillis(200));
+    impatient.grant(DIRECTORY, NAME);
 
-    misses.exists(DIRECTORY, B);
-    assertThat(recallWait()).isPositive();
-    misses.exists(DIRECTORY, A);
-    assertThat(recallWait()).isZero();
+    impatient.recalled(DIRECTORY).ifPresent(expired -> assertThat(expired).succeedsWithin(LIMIT));
+    assertThat(impatient.recalled(DIRECTORY)).isEmpty();
   }
 
   @Test
   void aMissEndsWithTheDelegationLease() {
     validNanos = () -> 0;
-    assertThat(misses.grant(DIRECTORY, A)).isZero();
-    assertThat(recallWait()).isZero();
+    assertThat(misses.grant(DIRECTORY, NAME)).isZero();
+    assertThat(misses.recalled(DIRECTORY)).isEmpty();
 
     validNanos = () -> 5;
-    assertThat(misses.grant(DIRECTORY, A)).isEqualTo(5);
+    assertThat(misses.grant(DIRECTORY, NAME)).isEqualTo(5);
   }
 
   @Test
-  void aRecallDuringAGrantPreventsCaching() {
-    validNanos =
-        () -> {
-          validNanos = () -> 0;
-          return Long.MAX_VALUE;
-        };
+  void aMissIsRecordedBeforeTheLastCheckOfItsDelegation() {
+    validNanos = () -> misses.directories(_ -> true).isEmpty() ? Long.MAX_VALUE : 0;
 
-    assertThat(misses.grant(DIRECTORY, A)).isZero();
+    assertThat(misses.grant(DIRECTORY, NAME)).isZero();
   }
 }

@@ -101,13 +101,25 @@ final class MrcMasterCrashTest {
     return running.stream().map(TroupeProcess::output).collect(Collectors.joining("\n\n"));
   }
 
+  private long termsServed() {
+    return outputs()
+        .lines()
+        .filter(line -> line.contains("group ") && line.contains("event=serving"))
+        .count();
+  }
+
   private void replaceMaster(
       RenameWorkload application, Consumer<TroupeProcess> fault, NodeLaunchMode replacement)
       throws IOException {
     int master = master("group ");
     assertThat(master).as(outputs()).isNotNegative();
+    long terms = termsServed();
     fault.accept(mrcs.get(master));
-    TestConditionPoller.holds("another master", LIMIT, () -> master("group ") >= 0);
+    try {
+      TestConditionPoller.holds("another master", LIMIT, () -> termsServed() > terms);
+    } catch (AssertionError e) {
+      throw new AssertionError(outputs(), e);
+    }
     application.await(50);
     mrcs.set(master, mrc(replacement, master));
     application.await(20);
