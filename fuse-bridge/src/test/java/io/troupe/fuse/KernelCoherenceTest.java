@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.actors.delegation.DelegationCacheKeys;
 import io.troupe.actors.errors.Result;
@@ -29,11 +30,13 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -318,9 +321,15 @@ final class KernelCoherenceTest {
 
   @Test
   void aNameMissingFromAnOwnDirectoryIsCachedUntilTheDirectoryIsRecalled() {
+    int[] linux =
+        Stream.of(System.getProperty("os.version").split("\\D+", -1))
+            .limit(2)
+            .mapToInt(Integer::parseInt)
+            .toArray();
+    assumeTrue(Arrays.compare(linux, new int[] {6, 2}) >= 0, "needs Linux 6.2");
     nameNanos = 0;
     missNanos = Long.MAX_VALUE;
-    recall(DelegationCacheKeys.ofName(1, Name.of("f"))); // a lost lease would wait for its expiry
+    recall(DelegationCacheKeys.ofName(1, Name.of("f"))); // or "lost" waits until f expires
     TestConditionPoller.holds(
         "the kernel answers a lookup itself",
         LIMIT,
@@ -335,6 +344,7 @@ final class KernelCoherenceTest {
     for (int i = 0; i < 10; i++) {
       String name = "n" + i;
       assertThat(root.resolve(name)).doesNotExist();
+      assertThat(root.resolve("later" + i)).doesNotExist(); // the barrier expires only this name
 
       value(fs.makeDirectory(1, Name.of(name), 0755, Caller.ROOT));
       if (i % 2 == 0) {

@@ -38,7 +38,7 @@ final class KernelBriefMissTracker {
    *
    * @param lookupBarrier completes when the kernel has processed the replies to the lookups that
    *     are pending in a directory
-   * @param maxReplyNanos how long the kernel can take to process a reply
+   * @param maxReplyNanos how long after a miss a recall still waits for that barrier
    */
   KernelBriefMissTracker(
       Delegations delegations,
@@ -84,13 +84,20 @@ final class KernelBriefMissTracker {
 
   /** The kernel starts a timeout only when it processes the reply, so the barrier comes first. */
   private CompletableFuture<Void> awaitExpiry(long directory, Miss miss) {
-    CompletableFuture<Void> expired =
+    CompletableFuture<Void> expired = new CompletableFuture<>();
+    var unused =
         lookupBarrier
             .apply(directory, miss.name())
-            .thenCompose(
-                _ ->
-                    KernelCacheCoordinator.completeBy(
-                        new CompletableFuture<>(), System.nanoTime() + EXPIRY_NANOS));
-    return KernelCacheCoordinator.completeBy(expired, miss.untilNanos());
+            .thenRun(() -> expireAt(expired, System.nanoTime() + EXPIRY_NANOS));
+    expireAt(expired, miss.untilNanos());
+    return expired.thenRun(() -> forget(directory, miss));
+  }
+
+  private static void expireAt(CompletableFuture<Void> expired, long nanos) {
+    var unused = KernelCacheCoordinator.completeBy(expired, nanos);
+  }
+
+  private synchronized void forget(long directory, Miss miss) {
+    latest.remove(directory, miss);
   }
 }

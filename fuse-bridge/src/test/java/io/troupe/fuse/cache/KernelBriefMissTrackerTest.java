@@ -8,6 +8,7 @@ import io.troupe.gateway.delegation.Delegations;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
 final class KernelBriefMissTrackerTest {
@@ -39,13 +40,17 @@ final class KernelBriefMissTrackerTest {
     CompletableFuture<Void> expired = misses.recalled(DIRECTORY).orElseThrow();
     assertThat(expired.copy()).failsWithin(Duration.ofNanos(10 * TIMEOUT_NANOS));
 
+    long processed = System.nanoTime();
     barrier.complete(null);
-    assertThat(expired).succeedsWithin(LIMIT);
+    assertThat(expired.thenApply(_ -> System.nanoTime() - processed))
+        .succeedsWithin(LIMIT, InstanceOfAssertFactories.LONG)
+        .isGreaterThanOrEqualTo(TIMEOUT_NANOS);
+    assertThat(misses.recalled(DIRECTORY)).as("a second recall does not wait").isEmpty();
   }
 
   @Test
   void aLockCycleDoesNotBlockARecall() {
-    KernelBriefMissTracker impatient = tracker(Duration.ofMillis(200));
+    KernelBriefMissTracker impatient = tracker(Duration.ofSeconds(1));
     impatient.grant(DIRECTORY, NAME);
 
     impatient.recalled(DIRECTORY).ifPresent(expired -> assertThat(expired).succeedsWithin(LIMIT));

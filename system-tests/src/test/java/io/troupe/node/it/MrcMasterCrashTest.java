@@ -111,9 +111,9 @@ final class MrcMasterCrashTest {
   private void replaceMaster(
       RenameWorkload application, Consumer<TroupeProcess> fault, NodeLaunchMode replacement)
       throws IOException {
+    long terms = termsServed();
     int master = master("group ");
     assertThat(master).as(outputs()).isNotNegative();
-    long terms = termsServed();
     fault.accept(mrcs.get(master));
     try {
       TestConditionPoller.holds("another master", LIMIT, () -> termsServed() > terms);
