@@ -1,6 +1,5 @@
 package io.troupe.fuse.takeover;
 
-import io.troupe.actors.time.Deadline;
 import io.troupe.fuse.libc.MemfdFile;
 import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountNamespacePin;
@@ -39,9 +38,6 @@ public final class MountSupervisor implements AutoCloseable {
   static final String VARIABLE = "TROUPE_KEEPER";
 
   private static final long CHECK_SECONDS = 2;
-
-  /** The start of a JVM would take a core from a new mount's first work. */
-  private static final Duration FIRST_SPARE_DELAY = Duration.ofSeconds(30);
 
   // The shell polls because a background timer would keep the mount's descriptors open.
   static final String SCRIPT =
@@ -139,7 +135,6 @@ public final class MountSupervisor implements AutoCloseable {
       throws IOException {
     Optional<ProcessHandle> previous = previous();
     previous.ifPresent(ProcessHandle::destroyForcibly);
-    Deadline spareDue = Deadline.after(previous.isPresent() ? Duration.ZERO : FIRST_SPARE_DELAY);
     MountSupervisor supervisor =
         new MountSupervisor(
             handoverDescriptors.state().mount(),
@@ -148,7 +143,7 @@ public final class MountSupervisor implements AutoCloseable {
     Thread.ofPlatform()
         .daemon()
         .name("fuse-keeper-check")
-        .start(() -> supervisor.keepAlive(spareDue));
+        .start(() -> supervisor.keepAlive(previous.isEmpty()));
     return supervisor;
   }
 
@@ -189,13 +184,21 @@ public final class MountSupervisor implements AutoCloseable {
     return all;
   }
 
-  private void keepAlive(Deadline spareDue) {
+  private void keepAlive(boolean isNewMount) {
+    long startNanos = System.nanoTime();
+    FirstSpareDelay delay = new FirstSpareDelay();
+    boolean isSpareDue = !isNewMount;
     try {
       boolean wasDead = false;
       while (!closed.await(CHECK_SECONDS, TimeUnit.SECONDS)) {
         // The delay lets an operator kill both processes, one after the other.
         wasDead = isShellDead() && !(wasDead && restartShell());
-        if (spareDue.hasExpired()) {
+        isSpareDue =
+            isSpareDue
+                || delay.isOver(
+                    Duration.ofNanos(System.nanoTime() - startNanos),
+                    ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO));
+        if (isSpareDue) {
           keepSpare();
         }
       }
