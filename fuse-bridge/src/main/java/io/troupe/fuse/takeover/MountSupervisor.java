@@ -197,7 +197,7 @@ public final class MountSupervisor implements AutoCloseable {
             isSpareDue
                 || delay.isOver(
                     Duration.ofNanos(System.nanoTime() - startNanos),
-                    ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO));
+                    FirstSpareDelay.processorTime());
         if (isSpareDue) {
           keepSpare();
         }

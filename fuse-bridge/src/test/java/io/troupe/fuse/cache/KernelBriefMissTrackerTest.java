@@ -49,6 +49,26 @@ final class KernelBriefMissTrackerTest {
   }
 
   @Test
+  void aFailedBarrierNeitherFailsNorEndsTheWait() {
+    misses.grant(DIRECTORY, NAME);
+    barrier.completeExceptionally(new IllegalStateException());
+
+    assertThat(misses.recalled(DIRECTORY).orElseThrow()).isNotDone();
+  }
+
+  @Test
+  void aRecallForgetsOnlyTheMissThatItWaitedFor() {
+    misses.grant(DIRECTORY, NAME);
+    CompletableFuture<Void> expired = misses.recalled(DIRECTORY).orElseThrow();
+    misses.grant(DIRECTORY, Name.of("newer"));
+
+    barrier.complete(null);
+
+    assertThat(expired).succeedsWithin(LIMIT);
+    assertThat(misses.recalled(DIRECTORY)).isPresent();
+  }
+
+  @Test
   void aLockCycleDoesNotBlockARecall() {
     KernelBriefMissTracker impatient = tracker(Duration.ofSeconds(1));
     impatient.grant(DIRECTORY, NAME);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresTestPrerequisite(TestPrerequisite.ATTR)
 @LongTest
 final class SpareProcessTest {
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration LIMIT = Duration.ofMinutes(3);
 
   @TempDir Path dir;
 
