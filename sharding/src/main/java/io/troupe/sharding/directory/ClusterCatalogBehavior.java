@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -251,7 +252,7 @@ final class ClusterCatalogBehavior
                     core.drains.drain(state, c.node(), c.drains(), time.instant()), c.replyTo()))
         .onCommand(
             DirServiceCommand.GetKeepers.class,
-            (state, c) -> Effect().reply(c.replyTo(), dirStatus(state)))
+            (state, c) -> Effect().reply(c.replyTo(), withDirMembers(state, this::dirStatus)))
         .onCommand(PartitionLifecycleRequester.PartitionReply.class, this::onPartitionReply)
         .onCommand(
             DirServiceCommand.SetMaintenance.class,
@@ -601,10 +602,13 @@ final class ClusterCatalogBehavior
   private Effect<ClusterCatalogState> changeDirMembers(
       ClusterCatalogState state, DirServiceCommand.ChangeKeepers command) {
     Result<Optional<ClusterCatalogState>> changed =
-        CatalogMembershipUpdates.changeDirMembers(
+        withDirMembers(
             state,
-            command.change(),
-            core.liveness.confirmedOnline(state, Role.DIR, time.instant())::contains);
+            known ->
+                CatalogMembershipUpdates.changeDirMembers(
+                    known,
+                    command.change(),
+                    core.liveness.confirmedOnline(state, Role.DIR, time.instant())::contains));
     if (changed instanceof Result.Ok
         && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
       leadership.group().moveTo(to, () -> {});
@@ -631,14 +635,26 @@ final class ClusterCatalogBehavior
     return ClusterViewCache.get(context.getSystem()).self();
   }
 
+  private <T> Result<T> withDirMembers(
+      ClusterCatalogState state, Function<ClusterCatalogState, Result<T>> use) {
+    return CatalogMembershipUpdates.withDirMembers(
+            state, !leadership.isSole(), leadership.group().status())
+        .map(use)
+        .orElseGet(ClusterCatalogBehavior::unknownDirMembers);
+  }
+
+  private static <T> Result<T> unknownDirMembers() {
+    return Result.failed(
+        Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
+  }
+
   private Result<KeepersStatus> dirStatus(ClusterCatalogState state) {
     NodeId self = self();
     PartitionRecord dirMembers =
         state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self)));
     List<MemberStatus> members = leadership.group().status().members();
     if (dirMembers.isReplicated() && members.isEmpty()) {
-      return Result.failed(
-          Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
+      return unknownDirMembers();
     }
     return Result.ok(
         new KeepersStatus(
