@@ -81,7 +81,7 @@ final class DirMemberReplacementTest {
     List<CompletableFuture<TroupeProcess>> founders =
         List.of(node(OWN_PROCESS, 0), node(OWN_PROCESS, 1, 0), node(OWN_PROCESS, 2, 0));
     founders.forEach(CompletableFuture::join);
-    started(TEST_JVM, "volume safe", List.of("mkvol", "safe", "--node", address(1)));
+    started(TEST_JVM, "volume safe", List.of("mkvol", "safe", "--node", address(1))).close();
 
     founders.getFirst().join().kill();
     TroupeProcess fresh = node(OWN_PROCESS, 3, 1, 2).join();

@@ -172,9 +172,10 @@ final class UpgradeTest {
     TroupeProcess gateway = node(Optional.empty(), "gateway", 0, "gateway");
     String gatewayAddress = gateway.readyLine().replaceAll(".* on (\\S+:\\d+).*", "$1");
     started(
-        Optional.empty(),
-        "volume v",
-        List.of("mkvol", "v", "--metadata-replicas", "3", "--node", address(0)));
+            Optional.empty(),
+            "volume v",
+            List.of("mkvol", "v", "--metadata-replicas", "3", "--node", address(0)))
+        .close();
     // Requests to an OSD wait while it restarts, which is slow on a busy machine.
     Map<String, String> longTimeout =
         Map.of("troupe.gateway.content-timeout", LIMIT.toSeconds() + "s");

@@ -16,7 +16,6 @@ import java.util.function.Supplier;
 public final class CliConnection implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 60;
   private static final long ATTEMPT_SECONDS = 5;
-  private static final String NO_ANSWER = "no answer within " + TIMEOUT_SECONDS + " s";
 
   private final TroupeAdmin admin;
   private final Optional<TroupeClient> client;
@@ -56,7 +55,9 @@ public final class CliConnection implements AutoCloseable {
       return await(stage, TIMEOUT_SECONDS);
     } catch (TimeoutException e) {
       throw new CommandFailedException(
-          NO_ANSWER + "; the request may still take effect, so check before you repeat it", e);
+          noAnswer(TIMEOUT_SECONDS)
+              + "; the request may still take effect, so check before you repeat it",
+          e);
     }
   }
 
@@ -65,15 +66,25 @@ public final class CliConnection implements AutoCloseable {
    * may have failed before replying.
    */
   public <T> T awaitWithRetry(Supplier<CompletionStage<T>> request) throws InterruptedException {
+    return awaitWithRetry(request, TIMEOUT_SECONDS);
+  }
+
+  /** Like {@link #awaitWithRetry(Supplier)}, with another time limit. */
+  public static <T> T awaitWithRetry(Supplier<CompletionStage<T>> request, long limitSeconds)
+      throws InterruptedException {
     for (long waited = ATTEMPT_SECONDS; ; waited += ATTEMPT_SECONDS) {
       try {
         return await(request.get(), ATTEMPT_SECONDS);
       } catch (TimeoutException e) {
-        if (waited >= TIMEOUT_SECONDS) {
-          throw new CommandFailedException(NO_ANSWER, e);
+        if (waited >= limitSeconds) {
+          throw new CommandFailedException(noAnswer(waited), e);
         }
       }
     }
+  }
+
+  private static String noAnswer(long seconds) {
+    return "no answer within " + seconds + " s";
   }
 
   private static <T> T await(CompletionStage<T> stage, long seconds)

@@ -36,6 +36,7 @@ import picocli.CommandLine.TypeConversionException;
 @Command(name = "mkvol", description = "Create a volume.", mixinStandardHelpOptions = true)
 public final class MakeVolumeCommand implements Callable<Integer> {
   private static final int OCTAL = 8;
+  private static final long SUMMARY_REQUEST_SECONDS = 10;
 
   @ParentCommand private CommonOptions.@Nullable Provider parent;
   @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
@@ -192,13 +193,15 @@ public final class MakeVolumeCommand implements Callable<Integer> {
             Pluralizer.count(v.members().size(), "MRC"));
   }
 
-  /** The volume exists, so a DIR that fails now must not fail the command. */
+  /** The volume exists, so a DIR that fails now must neither fail nor stall the command. */
   private static String faultTolerance(
       CliConnection troupe, RegisteredVolume volume, Redundancy redundancy)
       throws InterruptedException {
     try {
-      ClusterView view = troupe.awaitWithRetry(troupe.admin()::clusterView);
-      ClusterPolicies policies = troupe.awaitWithRetry(troupe.admin()::policies);
+      ClusterView view =
+          CliConnection.awaitWithRetry(troupe.admin()::clusterView, SUMMARY_REQUEST_SECONDS);
+      ClusterPolicies policies =
+          CliConnection.awaitWithRetry(troupe.admin()::policies, SUMMARY_REQUEST_SECONDS);
       return FaultToleranceSummary.of(volume, redundancy, view)
           + (policies.siteNames().size() < 2
               ? ""
