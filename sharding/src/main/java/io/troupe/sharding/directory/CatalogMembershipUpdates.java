@@ -230,19 +230,6 @@ final class CatalogMembershipUpdates {
                     group.view(), members, before.map(PartitionRecord::wanted).orElse(members))));
   }
 
-  /**
-   * Completes a catalog that has not recorded the members of a replicated DIR yet, which would
-   * otherwise pass for unreplicated.
-   *
-   * @return empty if the group has not reported them either
-   */
-  static Optional<ClusterCatalogState> withDirMembers(
-      ClusterCatalogState state, boolean isReplicated, ReplicationGroupStatus group) {
-    return !isReplicated || state.dirGroup().isPresent()
-        ? Optional.of(state)
-        : reported(state, group);
-  }
-
   private static List<NodeId> voters(List<MemberStatus> members) {
     return members.stream().filter(MemberStatus::votes).map(MemberStatus::node).toList();
   }

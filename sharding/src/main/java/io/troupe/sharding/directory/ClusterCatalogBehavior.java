@@ -40,7 +40,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -66,6 +65,9 @@ final class ClusterCatalogBehavior
 
   /** The retry delay for an MRC that does not know the volume yet. */
   private static final Duration EAGAIN_RETRY_DELAY = Duration.ofMillis(100);
+
+  /** How often a new replicated DIR checks whether its group has reported the members. */
+  private static final Duration OPEN_RETRY_DELAY = Duration.ofMillis(20);
 
   /** A client that has not asked for the view for this long counts as disconnected. */
   private static final Duration OLDER_CLIENT_TIMEOUT = Duration.ofSeconds(15);
@@ -252,7 +254,7 @@ final class ClusterCatalogBehavior
                     core.drains.drain(state, c.node(), c.drains(), time.instant()), c.replyTo()))
         .onCommand(
             DirServiceCommand.GetKeepers.class,
-            (state, c) -> Effect().reply(c.replyTo(), withDirMembers(state, this::dirStatus)))
+            (state, c) -> Effect().reply(c.replyTo(), dirStatus(state)))
         .onCommand(PartitionLifecycleRequester.PartitionReply.class, this::onPartitionReply)
         .onCommand(
             DirServiceCommand.SetMaintenance.class,
@@ -297,12 +299,21 @@ final class ClusterCatalogBehavior
 
   /**
    * Persists the state once and stamps views with that write's unique revision, so that they are
-   * newer than all earlier views.
+   * newer than all earlier views. A new replicated DIR records its members in that write, because
+   * it would otherwise pass for unreplicated.
    */
   private Effect<ClusterCatalogState> open(ClusterCatalogState state, Open command) {
+    Optional<ClusterCatalogState> withMembers =
+        leadership.isSole() || state.dirGroup().isPresent()
+            ? Optional.of(state)
+            : CatalogMembershipUpdates.reported(state, leadership.group().status());
+    if (withMembers.isEmpty()) {
+      timers.startSingleTimer(command, OPEN_RETRY_DELAY);
+      return Effect().none();
+    }
     long incarnation = lastSequenceNumber(context) + 1;
     return Effect()
-        .persist(state)
+        .persist(withMembers.get())
         .thenRun(
             same -> {
               core.begin(incarnation);
@@ -602,13 +613,10 @@ final class ClusterCatalogBehavior
   private Effect<ClusterCatalogState> changeDirMembers(
       ClusterCatalogState state, DirServiceCommand.ChangeKeepers command) {
     Result<Optional<ClusterCatalogState>> changed =
-        withDirMembers(
+        CatalogMembershipUpdates.changeDirMembers(
             state,
-            known ->
-                CatalogMembershipUpdates.changeDirMembers(
-                    known,
-                    command.change(),
-                    core.liveness.confirmedOnline(state, Role.DIR, time.instant())::contains));
+            command.change(),
+            core.liveness.confirmedOnline(state, Role.DIR, time.instant())::contains);
     if (changed instanceof Result.Ok
         && command.change() instanceof PartitionChange.MoveMaster(NodeId to)) {
       leadership.group().moveTo(to, () -> {});
@@ -635,26 +643,14 @@ final class ClusterCatalogBehavior
     return ClusterViewCache.get(context.getSystem()).self();
   }
 
-  private <T> Result<T> withDirMembers(
-      ClusterCatalogState state, Function<ClusterCatalogState, Result<T>> use) {
-    return CatalogMembershipUpdates.withDirMembers(
-            state, !leadership.isSole(), leadership.group().status())
-        .map(use)
-        .orElseGet(ClusterCatalogBehavior::unknownDirMembers);
-  }
-
-  private static <T> Result<T> unknownDirMembers() {
-    return Result.failed(
-        Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
-  }
-
   private Result<KeepersStatus> dirStatus(ClusterCatalogState state) {
     NodeId self = self();
     PartitionRecord dirMembers =
         state.dirGroup().orElseGet(() -> PartitionRecord.first(List.of(self)));
     List<MemberStatus> members = leadership.group().status().members();
     if (dirMembers.isReplicated() && members.isEmpty()) {
-      return unknownDirMembers();
+      return Result.failed(
+          Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
     }
     return Result.ok(
         new KeepersStatus(

@@ -142,17 +142,6 @@ final class CatalogMembershipUpdatesTest {
   }
 
   @Test
-  void aReplicatedDirIsNotTakenForUnreplicatedBeforeItsMembersAreRecorded() {
-    ReplicationGroupStatus none = ReplicationGroupStatus.NONE;
-
-    assertThat(CatalogMembershipUpdates.withDirMembers(state, false, none)).contains(state);
-    assertThat(CatalogMembershipUpdates.withDirMembers(state, true, none)).isEmpty();
-    state = CatalogMembershipUpdates.withDirMembers(state, true, group(1, A, B, C)).orElseThrow();
-    assertThat(state.dirGroup()).contains(PartitionRecord.first(List.of(A, B, C)));
-    assertThat(CatalogMembershipUpdates.withDirMembers(state, true, none)).contains(state);
-  }
-
-  @Test
   void dirMembershipFollowsItsLog() {
     for (NodeId node : List.of(A, B, C)) {
       state =

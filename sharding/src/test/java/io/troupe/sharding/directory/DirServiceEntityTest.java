@@ -8,6 +8,7 @@ import io.troupe.actors.directory.ClusterUpdate;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ClusterViewDelta;
 import io.troupe.actors.directory.DirServiceCommand;
+import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.RegisteredVolume;
@@ -29,6 +30,7 @@ import io.troupe.sharding.NodeRegistrationFixtures;
 import io.troupe.sharding.StreamEndpoints;
 import io.troupe.sharding.group.GroupMasterLease;
 import io.troupe.sharding.group.ReplicationGroup;
+import io.troupe.sharding.group.ReplicationGroupStatus;
 import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -38,8 +40,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -60,6 +64,8 @@ final class DirServiceEntityTest {
   private static final Duration QUIET = Duration.ofMillis(100);
   private static final VolumePolicy POLICY =
       new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
+  private static final List<NodeId> MEMBERS =
+      LongStream.rangeClosed(1, 3).mapToObj(n -> new NodeId(new UUID(0, n))).toList();
 
   @TempDir Path dir;
   private ActorTestKit kit;
@@ -367,7 +373,16 @@ final class DirServiceEntityTest {
     return member(() -> Objects.requireNonNull(mastership.get()));
   }
 
-  private ActorRef<DirServiceCommand> member(ReplicationGroup group) {
+  /** A replicated DIR whose group has reported its members. */
+  private interface ReportedGroup extends ReplicationGroup {
+    @Override
+    default ReplicationGroupStatus status() {
+      return new ReplicationGroupStatus(
+          1, MEMBERS.stream().map(node -> new MemberStatus(node, true, 100)).toList());
+    }
+  }
+
+  private ActorRef<DirServiceCommand> member(ReportedGroup group) {
     return kit.spawn(behavior(group));
   }
 
@@ -381,7 +396,7 @@ final class DirServiceEntityTest {
   }
 
   /** A master on which each request for a new volume crashes the entity. */
-  private static final class CrashingGroup implements ReplicationGroup {
+  private static final class CrashingGroup implements ReportedGroup {
     final LongAdder handovers = new LongAdder();
     volatile int epoch = 7;
 
@@ -429,7 +444,7 @@ final class DirServiceEntityTest {
   }
 
   /** The master of a replicated DIR whose disks are nearly full. */
-  private record FullDiskGroup(boolean isHandingOverForSpace) implements ReplicationGroup {
+  private record FullDiskGroup(boolean isHandingOverForSpace) implements ReportedGroup {
     @Override
     public GroupMasterLease mastership() {
       return mastershipOf(7);
@@ -451,6 +466,31 @@ final class DirServiceEntityTest {
 
     directory = member(new FullDiskGroup(false));
     assertThat(((Result.Failed<RegisteredVolume>) refusal()).errno()).isEqualTo(Errno.ENOSPC);
+  }
+
+  /** A master whose group reports the members only when it is asked for the third time. */
+  private static final class LateReportingGroup implements ReportedGroup {
+    private final AtomicInteger requests = new AtomicInteger();
+
+    @Override
+    public GroupMasterLease mastership() {
+      return mastershipOf(7);
+    }
+
+    @Override
+    public ReplicationGroupStatus status() {
+      return requests.incrementAndGet() < 3
+          ? ReplicationGroupStatus.NONE
+          : ReportedGroup.super.status();
+    }
+  }
+
+  @Test
+  void firstViewOfANewReplicatedDirHasItsMembers() {
+    kit.stop(directory);
+    directory = member(new LateReportingGroup());
+
+    assertThat(view().keepers()).contains(PartitionRecord.first(MEMBERS));
   }
 
   @Test
