@@ -1,9 +1,5 @@
 package io.troupe.fuse.takeover;
 
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /**
@@ -19,21 +15,6 @@ final class FirstSpareDelay {
 
   private Duration lastAge = Duration.ZERO;
   private Duration lastProcessorTime = Duration.ZERO;
-
-  /**
-   * Returns this process's processor time, or zero if it is unknown. {@link ProcessHandle#info}
-   * would also look up the user's name, which can block.
-   */
-  static Duration processorTime() {
-    try {
-      String stat = Files.readString(Path.of("/proc/self/stat"), StandardCharsets.ISO_8859_1);
-      String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-      long ticks = Long.parseLong(fields[11]) + Long.parseLong(fields[12]); // utime and stime
-      return Duration.ofMillis(10 * ticks);
-    } catch (IOException e) {
-      return Duration.ZERO;
-    }
-  }
 
   /**
    * Returns whether the delay is over. The mount's load is measured since the previous call.

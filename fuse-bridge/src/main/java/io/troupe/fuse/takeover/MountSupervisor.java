@@ -197,7 +197,7 @@ public final class MountSupervisor implements AutoCloseable {
             isSpareDue
                 || delay.isOver(
                     Duration.ofNanos(System.nanoTime() - startNanos),
-                    FirstSpareDelay.processorTime());
+                    ProcessInfo.current().processorTime());
         if (isSpareDue) {
           keepSpare();
         }

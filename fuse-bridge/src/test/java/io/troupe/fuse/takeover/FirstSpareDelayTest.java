@@ -3,21 +3,10 @@ package io.troupe.fuse.takeover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class FirstSpareDelayTest {
-  @Test
-  void theProcessorTimeAgreesWithTheJdks() {
-    ProcessHandle self = ProcessHandle.current();
-    Duration before = self.info().totalCpuDuration().orElseThrow();
-
-    Duration measured = FirstSpareDelay.processorTime();
-
-    assertThat(measured).isBetween(before, self.info().totalCpuDuration().orElseThrow());
-  }
-
   @ParameterizedTest
   @CsvSource({"0, 30", "20, 30", "50, 52", "500, 120"})
   void theSpareStartsInTheFirstPauseWithinTheLimits(int busySeconds, int startSeconds) {

@@ -1,5 +1,6 @@
 package io.troupe.node.runtime;
 
+import io.troupe.fuse.takeover.ProcessInfo;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -62,17 +63,13 @@ public final class OptimizingCompilerDelay {
       return;
     }
     SustainedLoadDetector load = new SustainedLoadDetector();
-    Duration used = processorTime();
+    Duration used = ProcessInfo.current().processorTime();
     boolean isSustained = false;
     while (!isSustained && System.nanoTime() - begin < MAX_DELAY.toNanos()) {
       Duration usedBefore = used;
       Thread.sleep(CHECK_INTERVAL);
-      used = processorTime();
+      used = ProcessInfo.current().processorTime();
       isSustained = load.record(CHECK_INTERVAL, used.minus(usedBefore));
     }
-  }
-
-  private static Duration processorTime() {
-    return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO);
   }
 }
