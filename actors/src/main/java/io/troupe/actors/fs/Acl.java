@@ -123,7 +123,12 @@ public record Acl(List<Entry> entries) {
   }
 
   private boolean hasMask() {
-    return entries.stream().anyMatch(e -> e.tag() == MASK);
+    for (Entry e : entries) {
+      if (e.tag() == MASK) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the tag that the mode's group bits correspond to: the mask if there is one. */

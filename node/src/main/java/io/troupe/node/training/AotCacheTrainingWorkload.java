@@ -47,7 +47,10 @@ public final class AotCacheTrainingWorkload {
     this.root = root;
   }
 
-  /** Takes a directory, and the seconds after which no further round begins. */
+  /**
+   * Takes a mount point, whose parent receives temporary files, and the seconds after which no
+   * further round begins.
+   */
   public static void main(String[] args) throws IOException {
     Deadline deadline = Deadline.after(Duration.ofSeconds(Long.parseLong(args[1])));
     for (int round = 0; round < MAX_ROUNDS && !deadline.hasExpired(); round++) {
@@ -112,6 +115,14 @@ public final class AotCacheTrainingWorkload {
     scan(tree, file -> copy(file, copy.resolve(tree.relativize(file))));
     scan(copy, Files::readAllBytes);
     scan(tree, Files::readAllBytes);
+    moveFromOutside(tree);
+  }
+
+  /** Unlike Java, these tools set an ACL on each file, and look up missing names repeatedly. */
+  private void moveFromOutside(Path tree) throws IOException {
+    String outside = Files.createTempDirectory(root.resolve("../.."), "outside").toString();
+    runTool("cp", "-a", tree.toString(), outside);
+    runTool("mv", outside, root.resolve("moved").toString());
   }
 
   private interface FileAction {
@@ -158,9 +169,14 @@ public final class AotCacheTrainingWorkload {
 
   /** Java has no supported way to bypass the page cache. */
   private static void readUncached(Path file, int bytes, int count) throws IOException {
-    new ProcessBuilder("dd", "if=" + file, "iflag=direct", "bs=" + bytes, "count=" + count)
+    runTool("dd", "if=" + file, "iflag=direct", "bs=" + bytes, "count=" + count, "status=none");
+  }
+
+  /** A tool that fails prints why. The training goes on, because its cache is still useful. */
+  private static void runTool(String... command) throws IOException {
+    new ProcessBuilder(command)
         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-        .redirectError(ProcessBuilder.Redirect.DISCARD)
+        .redirectError(ProcessBuilder.Redirect.INHERIT)
         .start()
         .onExit()
         .join();
