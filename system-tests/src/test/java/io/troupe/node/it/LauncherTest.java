@@ -127,6 +127,21 @@ final class LauncherTest {
         """);
   }
 
+  @Test
+  void floorsBuildTheBenchmarksOfAFreshCheckout() throws IOException {
+    installUnbuiltBenchmarks();
+
+    ShellRunner.run(
+        dir,
+        """
+        mkdir bench/scripts
+        ln -s /bin/true bench/scripts/floors.py
+        PATH="$PWD/tools:$PATH" TROUPE_JAVA_HOME="$PWD/jdk" TROUPE_CACHE=no sh bin/bench floors
+        """);
+
+    assertThat(dir.resolve("bench/target/troupe-bench-1.jar")).exists();
+  }
+
   @ParameterizedTest
   @CsvSource({"true, '', true", "true, no, false", "false, '', false"})
   void benchmarkBuildRenewsExistingCaches(boolean hasCache, String setting, boolean trains)
