@@ -56,6 +56,11 @@ final class SnapshotAttempt {
   /** A store that takes longer counts as uninformed, and delays only the writes to it. */
   private static final long STORE_MILLIS = 200;
 
+  /** How long the result waits for stores that a left-out client could still overwrite. */
+  private static final long EXPOSED_STORE_MILLIS = 10_000;
+
+  private static final long REINSTALL_MILLIS = 500;
+
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
   private static final int MAX_LEFT_OUT = 16;
 
@@ -74,6 +79,7 @@ final class SnapshotAttempt {
     INSTALLING_STORES,
     INSTALLING_PARTITIONS,
     CONFIRMING,
+    PROTECTING_STORES,
     ENDED
   }
 
@@ -93,11 +99,15 @@ final class SnapshotAttempt {
   /** The labels of the clients that hold their changes and have not confirmed that yet. */
   private final Map<QuiesceTable.ClientId, String> held = new LinkedHashMap<>();
 
+  /** The clients that have heard which stores are uninformed. */
+  private final Set<QuiesceTable.ClientId> aware = new HashSet<>();
+
   private final Set<OsdId> stores = new LinkedHashSet<>();
   private final Set<OsdId> awaitedStores = new HashSet<>();
   private final Set<OsdId> informedStores = new HashSet<>();
   private Phase phase = Phase.FLUSHING;
   private long deadline;
+  private long reinstallMillis = Long.MIN_VALUE;
   private int number;
   private int partitionCount;
   private boolean hasThawed;
@@ -174,6 +184,7 @@ final class SnapshotAttempt {
         }
       }
       case CONFIRMING -> confirm();
+      case PROTECTING_STORES -> protectExposedStores();
       case FREEZING, INSTALLING_PARTITIONS -> {
         if (isLate()) {
           fail("a metadata partition does not answer");
@@ -290,27 +301,35 @@ final class SnapshotAttempt {
         Phase.INSTALLING_STORES,
         services.longestDistance().extend(Duration.ofMillis(STORE_MILLIS), 2).toMillis());
     stores.stream().filter(services::isOnline).forEach(awaitedStores::add);
-    SnapshotSet set = catalog.get().set();
-    for (OsdId store : stores.stream().filter(awaitedStores::contains).toList()) {
-      services.<Done>askStore(
-          store,
-          r -> new StoreSnapshotRequest.Install(set, true, r),
-          result -> {
-            awaitedStores.remove(store);
-            if (result instanceof Result.Ok<Done>) {
-              informedStores.add(store);
-            }
-            check();
-          });
-    }
+    stores.stream()
+        .filter(awaitedStores::contains)
+        .toList()
+        .forEach(store -> installInStore(store, true));
     check();
   }
 
+  private void installInStore(OsdId store, boolean isBeingTaken) {
+    SnapshotSet set = catalog.get().set();
+    services.<Done>askStore(
+        store,
+        r -> new StoreSnapshotRequest.Install(set, isBeingTaken, r),
+        result -> {
+          awaitedStores.remove(store);
+          if (result instanceof Result.Ok<Done>) {
+            informedStores.add(store);
+          }
+          check();
+        });
+  }
+
+  private InformedStores informedSoFar() {
+    return informedStores.containsAll(stores)
+        ? InformedStores.ALL
+        : new InformedStores(false, informedStores);
+  }
+
   private void installInPartitions() {
-    informed =
-        informedStores.containsAll(stores)
-            ? InformedStores.ALL
-            : new InformedStores(false, informedStores);
+    informed = informedSoFar();
     enter(Phase.INSTALLING_PARTITIONS, holdMillis);
     SnapshotSet set = catalog.get().set();
     InformedStores stored = informed;
@@ -353,11 +372,55 @@ final class SnapshotAttempt {
     } else {
       failIfUnconfirmed();
     }
-    if (hasThawed && held.isEmpty()) {
-      end(Result.ok(new Taken(number, moment, informed, leftOutLabels())));
+    if (phase == Phase.CONFIRMING && hasThawed && held.isEmpty()) {
+      enter(Phase.PROTECTING_STORES, EXPOSED_STORE_MILLIS);
+      protectExposedStores();
     } else if (isLate()) {
       fail("a client or metadata partition did not confirm the snapshot in time");
     }
+  }
+
+  /**
+   * A left-out client that has not heard which stores are uninformed goes on writing to them, and
+   * they do not preserve what it overwrites. The snapshot is therefore complete only once those
+   * stores have the new set. If one of them does not get it, the snapshot says so.
+   */
+  private void protectExposedStores() {
+    List<QuiesceTable.Status> unaware = new ArrayList<>();
+    for (QuiesceTable.Status client : clients.statuses()) {
+      if (client.outcome().isPresent()) {
+        aware.add(client.id());
+      } else if (leftOut.containsKey(client.id()) && !aware.contains(client.id())) {
+        unaware.add(client);
+      }
+    }
+    List<OsdId> exposed =
+        unaware.isEmpty() && unknownHolders.isEmpty()
+            ? List.of()
+            : stores.stream().filter(store -> !informedStores.contains(store)).toList();
+    List<OsdId> online = exposed.stream().filter(services::isOnline).toList();
+    boolean isAnswerExpected =
+        !online.isEmpty() || unaware.stream().anyMatch(client -> !client.isSilent());
+    if (exposed.isEmpty() || !isAnswerExpected || isLate()) {
+      List<String> labels = Stream.concat(leftOutLabels().stream(), exposure(exposed)).toList();
+      end(Result.ok(new Taken(number, moment, informed, labels)));
+      return;
+    }
+    InformedStores writable = informedSoFar();
+    if (!writable.equals(clients.step().informed())) {
+      clients.announce(QuiesceStep.Action.RUN, 0, writable);
+    }
+    if (services.millis() >= reinstallMillis) {
+      reinstallMillis = services.millis() + REINSTALL_MILLIS;
+      online.forEach(store -> installInStore(store, false));
+    }
+  }
+
+  private static Stream<String> exposure(List<OsdId> exposed) {
+    String others = exposed.size() > 1 ? " and " + (exposed.size() - 1) + " more" : "";
+    return exposed.stream()
+        .limit(1)
+        .map(first -> "those clients on OSD " + first + others + " (may include later changes)");
   }
 
   /**

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -491,6 +492,62 @@ class SnapshotCoordinatorTest {
     assertThat(client.steps.getLast().informed().contains(STORE)).isFalse();
     services.admits = request -> true;
     assertAllHaveOnly(1);
+  }
+
+  @Test
+  void aSnapshotWaitsForTheStoresThatASilentClientCouldOverwrite() {
+    client(1, "a").isSilent = true;
+    runSeconds(5);
+    services.admits = request -> !(request instanceof StoreSnapshotRequest);
+    startCreating("s", 9);
+    runSeconds(5);
+    assertThat(list().snapshots()).isEmpty();
+
+    services.admits = request -> true;
+
+    assertThat(create("s", 9).orThrow().leftOut()).containsExactly("a (does not respond)");
+    assertThat(services.stores.values()).allMatch(set -> set.live().equals(List.of(1)));
+    assertAllHaveOnly(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSnapshotNamesAStoreThatASilentClientCanStillOverwrite(boolean isOffline) {
+    client(1, "a").isSilent = true;
+    if (isOffline) {
+      services.offline.add(OTHER_STORE);
+    } else {
+      services.admits = request -> !(request instanceof StoreSnapshotRequest);
+    }
+
+    assertThat(create("").orThrow().leftOut())
+        .satisfiesExactly(
+            client -> assertThat(client).isEqualTo("a (does not respond)"),
+            store ->
+                assertThat(store)
+                    .startsWith("those clients on OSD ")
+                    .endsWith(
+                        (isOffline ? OTHER_STORE : " and 1 more")
+                            + " (may include later changes)"));
+  }
+
+  @Test
+  void clientsWriteToALateStoreWhileTheSnapshotWaitsForAnother() {
+    PollingClientStub live = client(1, "live");
+    client(2, "silent").isSilent = true;
+    runSeconds(5);
+    services.admits = request -> !(request instanceof StoreSnapshotRequest);
+    startCreating("s", 9);
+    runSeconds(2);
+    assertThat(live.steps.getLast().informed().stores()).isEmpty();
+
+    AtomicInteger installs = new AtomicInteger();
+    services.admits =
+        request -> !(request instanceof StoreSnapshotRequest) || installs.incrementAndGet() == 1;
+    runSeconds(2);
+
+    assertThat(list().snapshots()).isEmpty();
+    assertThat(live.steps.getLast().informed().stores()).hasSize(1);
   }
 
   @Test
