@@ -266,7 +266,10 @@ final class ClusterFaultInjector {
         });
   }
 
-  /** All machines lose power at the same instant. After their restart no call may fail. */
+  /**
+   * All machines lose power at the same instant. After their restart only a read of lost data may
+   * fail.
+   */
   void blackout() {
     isRepaired = true;
     events.trace("FAULT blackout");

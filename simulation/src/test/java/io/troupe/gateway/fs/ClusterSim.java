@@ -72,6 +72,8 @@ final class ClusterSim
   /**
    * The statistics of a run. Two runs of one seed have equal results.
    *
+   * @param errors the calls that failed with EIO before the final power loss. After it, a read of
+   *     lost unsynced data rightly fails, which the {@link ConsistencyModel} checks
    * @param moments counts all events and calls
    */
   record Counts(int calls, int errors, int fsyncs, int faults, long moments, long nanos) {}
@@ -258,12 +260,18 @@ final class ClusterSim
     if (events.oneIn(2)) {
       readEverything();
     }
+    int errorsBeforeBlackout = errors;
     clusterFaultInjector.blackout();
     events.runUntil(workload::isDone, LIMIT);
     readEverything();
     consistencyModel.names.check();
     return new Counts(
-        calls, errors, fsyncs, clusterFaultInjector.count(), events.moment(), events.nanos());
+        calls,
+        errorsBeforeBlackout,
+        fsyncs,
+        clusterFaultInjector.count(),
+        events.moment(),
+        events.nanos());
   }
 
   void setNetwork(SimNetworkLink.Profile profile) {
