@@ -343,14 +343,18 @@ final class SnapshotAttempt {
       return;
     }
     for (QuiesceTable.Status client : clients.statuses()) {
-      if (client.hasChanged()
-          && !held.containsKey(client.id())
-          && !leftOut.containsKey(client.id())) {
+      if (held.containsKey(client.id()) || leftOut.containsKey(client.id())) {
+        continue;
+      }
+      if (client.hasChanged()) {
         if (!isLastTry()) {
           fail("client " + client.label() + " has reconnected meanwhile");
           return;
         }
         leftOut.put(client.id(), client.label() + " (has just reconnected)");
+      } else if (!informed.areAll()) {
+        // A new client must hear which stores are uninformed before it makes its first change.
+        held.put(client.id(), client.label());
       }
     }
     enter(Phase.CONFIRMING, holdMillis);
@@ -386,6 +390,25 @@ final class SnapshotAttempt {
    * stores have the new set. If one of them does not get it, the snapshot says so.
    */
   private void protectExposedStores() {
+    List<QuiesceTable.Status> unaware = unawareClients();
+    List<OsdId> exposed =
+        unaware.isEmpty() && areUnknownHoldersAware()
+            ? List.of()
+            : stores.stream().filter(store -> !informedStores.contains(store)).toList();
+    List<OsdId> online = exposed.stream().filter(services::isOnline).toList();
+    boolean isAnswerExpected =
+        !online.isEmpty() || unaware.stream().anyMatch(client -> !client.isSilent());
+    if (exposed.isEmpty() || !isAnswerExpected || isLate()) {
+      List<String> labels = Stream.concat(leftOutLabels().stream(), exposure(exposed)).toList();
+      end(Result.ok(new Taken(number, moment, informedSoFar(), labels)));
+    } else {
+      allowWritesToInformedStores();
+      repeatInstall(online);
+    }
+  }
+
+  /** Adds the clients that have answered to {@link #aware}, and returns the left-out others. */
+  private List<QuiesceTable.Status> unawareClients() {
     List<QuiesceTable.Status> unaware = new ArrayList<>();
     for (QuiesceTable.Status client : clients.statuses()) {
       if (client.outcome().isPresent()) {
@@ -394,25 +417,27 @@ final class SnapshotAttempt {
         unaware.add(client);
       }
     }
-    List<OsdId> exposed =
-        unaware.isEmpty() && unknownHolders.isEmpty()
-            ? List.of()
-            : stores.stream().filter(store -> !informedStores.contains(store)).toList();
-    List<OsdId> online = exposed.stream().filter(services::isOnline).toList();
-    boolean isAnswerExpected =
-        !online.isEmpty() || unaware.stream().anyMatch(client -> !client.isSilent());
-    if (exposed.isEmpty() || !isAnswerExpected || isLate()) {
-      List<String> labels = Stream.concat(leftOutLabels().stream(), exposure(exposed)).toList();
-      end(Result.ok(new Taken(number, moment, informed, labels)));
-      return;
-    }
+    return unaware;
+  }
+
+  private boolean areUnknownHoldersAware() {
+    return aware.stream()
+        .map(QuiesceTable.ClientId::holder)
+        .collect(Collectors.toSet())
+        .containsAll(unknownHolders);
+  }
+
+  private void allowWritesToInformedStores() {
     InformedStores writable = informedSoFar();
     if (!writable.equals(clients.step().informed())) {
       clients.announce(QuiesceStep.Action.RUN, 0, writable);
     }
+  }
+
+  private void repeatInstall(List<OsdId> targets) {
     if (services.millis() >= reinstallMillis) {
       reinstallMillis = services.millis() + REINSTALL_MILLIS;
-      online.forEach(store -> installInStore(store, false));
+      targets.forEach(store -> installInStore(store, false));
     }
   }
 
@@ -420,7 +445,7 @@ final class SnapshotAttempt {
     String others = exposed.size() > 1 ? " and " + (exposed.size() - 1) + " more" : "";
     return exposed.stream()
         .limit(1)
-        .map(first -> "those clients on OSD " + first + others + " (may include later changes)");
+        .map(first -> "left-out clients on OSD " + first + others + " (may include later changes)");
   }
 
   /**

@@ -19,6 +19,7 @@ final class PollingClientStub {
   Function<QuiesceStep, Optional<Result<Done>>> outcome = step -> Optional.of(Result.ok(Done.DONE));
 
   boolean isSilent;
+  boolean hasChanged = true;
   private final InMemoryCoordinatorServices services;
   private final long id;
   private final String label;
@@ -54,7 +55,7 @@ final class PollingClientStub {
             number,
             last.map(QuiesceStep::id).orElse(0L),
             last.flatMap(outcome),
-            true,
+            hasChanged,
             SimActorRefs.to(
                 reply -> {
                   if (number == polls

@@ -525,10 +525,74 @@ class SnapshotCoordinatorTest {
             client -> assertThat(client).isEqualTo("a (does not respond)"),
             store ->
                 assertThat(store)
-                    .startsWith("those clients on OSD ")
+                    .startsWith("left-out clients on OSD ")
                     .endsWith(
                         (isOffline ? OTHER_STORE : " and 1 more")
                             + " (may include later changes)"));
+  }
+
+  /** Returns a client that registers during the first freeze, and has changed nothing before. */
+  private PollingClientStub clientThatAppearsDuringTheFreeze(long id, String label) {
+    PollingClientStub late = new PollingClientStub(services, id, label);
+    late.hasChanged = false;
+    services.admits =
+        request -> {
+          if (request instanceof SnapshotRequest.Freeze f && f.attempt() == 1) {
+            late.poll();
+          }
+          return true;
+        };
+    return late;
+  }
+
+  @Test
+  void aNewClientThatIsCutOffBeforeItHearsOfAnUninformedStoreIsNamed() {
+    services.offline.add(OTHER_STORE);
+    PollingClientStub late = clientThatAppearsDuringTheFreeze(1, "late");
+    late.outcome =
+        step -> {
+          late.isSilent = true;
+          return Optional.empty();
+        };
+
+    assertThat(create("").orThrow().leftOut())
+        .containsExactly(
+            "late (does not respond)",
+            "left-out clients on OSD " + OTHER_STORE + " (may include later changes)");
+  }
+
+  @Test
+  void aNewClientThatHearsOfAnUninformedStoreCausesNoOtherAttempt() {
+    services.offline.add(OTHER_STORE);
+    PollingClientStub late = clientThatAppearsDuringTheFreeze(1, "late");
+
+    SnapshotInfo taken = create("").orThrow();
+
+    assertThat(taken.number()).isOne();
+    assertThat(taken.leftOut()).isEmpty();
+    assertThat(late.steps.getLast().informed().stores()).containsExactly(STORE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anUnknownMountExposesAnUninformedStoreUnlessItPolls(boolean polls) {
+    services.offline.add(OTHER_STORE);
+    services.frozen = new SnapshotRequest.Frozen(Set.of(0xabL), List.of(), Set.of());
+    if (polls) {
+      clientThatAppearsDuringTheFreeze(0xab, "late");
+    }
+
+    assertThat(create("").orThrow().leftOut())
+        .filteredOn(label -> label.startsWith("left-out clients on OSD "))
+        .hasSize(polls ? 0 : 1);
+  }
+
+  @Test
+  void aLeftOutClientThatStillPollsExposesNoStore() {
+    services.offline.add(OTHER_STORE);
+    client(1, "a").outcome = step -> Optional.of(Result.failed(Errno.EIO, "OSD down"));
+
+    assertThat(create("").orThrow().leftOut()).containsExactly("a (cannot flush: OSD down)");
   }
 
   @Test
