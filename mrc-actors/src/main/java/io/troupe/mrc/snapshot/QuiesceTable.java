@@ -51,12 +51,14 @@ final class QuiesceTable {
   /**
    * What the coordinator knows about a client.
    *
+   * @param isRegistering whether the client still waits for the answer to its registration
    * @param outcome of the current step; empty until the client has finished it
    */
   record Status(
       ClientId id,
       String label,
       boolean isSilent,
+      boolean isRegistering,
       boolean hasChanged,
       Optional<Result<Done>> outcome) {}
 
@@ -242,6 +244,7 @@ final class QuiesceTable {
                     c.id,
                     c.label,
                     now - c.heardMillis > QuiesceStep.SILENCE_LIMIT.toMillis(),
+                    c.isRegistering,
                     c.last.map(SnapshotRequest.Poll::hasChanged).orElse(true),
                     c.last
                         .filter(poll -> poll.step() == step.id())

@@ -352,8 +352,8 @@ final class SnapshotAttempt {
           return;
         }
         leftOut.put(client.id(), client.label() + " (has just reconnected)");
-      } else if (!informed.areAll()) {
-        // A new client must hear which stores are uninformed before it makes its first change.
+      } else if (!informed.areAll() && !client.isRegistering()) {
+        // This new client is holding, and must hear of the uninformed stores before it resumes.
         held.put(client.id(), client.label());
       }
     }
@@ -445,7 +445,7 @@ final class SnapshotAttempt {
     String others = exposed.size() > 1 ? " and " + (exposed.size() - 1) + " more" : "";
     return exposed.stream()
         .limit(1)
-        .map(first -> "left-out clients on OSD " + first + others + " (may include later changes)");
+        .map(first -> "OSD " + first + others + " (may include later changes of left-out clients)");
   }
 
   /**

@@ -525,10 +525,10 @@ class SnapshotCoordinatorTest {
             client -> assertThat(client).isEqualTo("a (does not respond)"),
             store ->
                 assertThat(store)
-                    .startsWith("left-out clients on OSD ")
+                    .startsWith("OSD ")
                     .endsWith(
                         (isOffline ? OTHER_STORE : " and 1 more")
-                            + " (may include later changes)"));
+                            + " (may include later changes of left-out clients)"));
   }
 
   /** Returns a client that registers during the first freeze, and has changed nothing before. */
@@ -558,15 +558,27 @@ class SnapshotCoordinatorTest {
     assertThat(create("").orThrow().leftOut())
         .containsExactly(
             "late (does not respond)",
-            "left-out clients on OSD " + OTHER_STORE + " (may include later changes)");
+            "OSD " + OTHER_STORE + " (may include later changes of left-out clients)");
   }
 
-  @Test
-  void aNewClientThatHearsOfAnUninformedStoreCausesNoOtherAttempt() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  void aHealthyNewClientCausesNoOtherAttemptWhileAStoreIsOffline(int millis) {
     services.offline.add(OTHER_STORE);
-    PollingClientStub late = clientThatAppearsDuringTheFreeze(1, "late");
+    list();
+    runSeconds(5);
+    PollingClientStub late = new PollingClientStub(services, 1, "late");
+    late.hasChanged = false;
+    late.outcome =
+        step ->
+            Optional.of(
+                step.action() == RUN && !late.actions().contains(HOLD)
+                    ? Result.failed(Errno.ETIMEDOUT)
+                    : Result.ok(Done.DONE));
+    services.events.after(Duration.ofMillis(millis), late::poll);
 
     SnapshotInfo taken = create("").orThrow();
+    runSeconds(1);
 
     assertThat(taken.number()).isOne();
     assertThat(taken.leftOut()).isEmpty();
@@ -583,7 +595,7 @@ class SnapshotCoordinatorTest {
     }
 
     assertThat(create("").orThrow().leftOut())
-        .filteredOn(label -> label.startsWith("left-out clients on OSD "))
+        .filteredOn(label -> label.startsWith("OSD "))
         .hasSize(polls ? 0 : 1);
   }
 
