@@ -51,14 +51,14 @@ final class QuiesceTable {
   /**
    * What the coordinator knows about a client.
    *
-   * @param isRegistering whether the client still waits for the answer to its registration
+   * @param wasSentStep whether a poll of the client was answered with the current step
    * @param outcome of the current step; empty until the client has finished it
    */
   record Status(
       ClientId id,
       String label,
       boolean isSilent,
-      boolean isRegistering,
+      boolean wasSentStep,
       boolean hasChanged,
       Optional<Result<Done>> outcome) {}
 
@@ -70,6 +70,7 @@ final class QuiesceTable {
     Optional<SnapshotRequest.Poll> last = Optional.empty();
 
     long heardMillis;
+    long sentStep;
     boolean isParked;
     boolean hasLeft;
     boolean isRegistering;
@@ -125,6 +126,7 @@ final class QuiesceTable {
   private void answer(Client client) {
     if (client.isParked && !client.isRegistering) {
       client.isParked = false;
+      client.sentStep = step.id();
       client.last.orElseThrow().replyTo().tell(Result.ok(step));
     }
   }
@@ -244,7 +246,7 @@ final class QuiesceTable {
                     c.id,
                     c.label,
                     now - c.heardMillis > QuiesceStep.SILENCE_LIMIT.toMillis(),
-                    c.isRegistering,
+                    c.sentStep == step.id(),
                     c.last.map(SnapshotRequest.Poll::hasChanged).orElse(true),
                     c.last
                         .filter(poll -> poll.step() == step.id())

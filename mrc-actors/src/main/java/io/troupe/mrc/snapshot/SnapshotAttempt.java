@@ -352,7 +352,7 @@ final class SnapshotAttempt {
           return;
         }
         leftOut.put(client.id(), client.label() + " (has just reconnected)");
-      } else if (!informed.areAll() && !client.isRegistering()) {
+      } else if (!informed.areAll() && client.wasSentStep()) {
         // This new client is holding, and must hear of the uninformed stores before it resumes.
         held.put(client.id(), client.label());
       }
