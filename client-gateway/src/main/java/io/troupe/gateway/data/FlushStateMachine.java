@@ -564,7 +564,9 @@ final class FlushStateMachine {
     if (reply instanceof Result.Ok<Attributes>(Attributes a)) {
       content.applyAttributes(a);
       if (content.detectLostSize(a)) {
-        steps.add(new FlushAction.LogRepeatedReport(content.sizeBytes()));
+        if (a.sizeBytes() < thisSync.sizeBytes()) { // or else a later write has grown the file
+          steps.add(new FlushAction.LogRepeatedReport(content.sizeBytes()));
+        }
         report(FlushDurabilityLevel.FSYNC, steps);
       } else if (mayShowUnsyncedSize(a)) {
         isVerifyingMrc = true;

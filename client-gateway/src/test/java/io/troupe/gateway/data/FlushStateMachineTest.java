@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the order of a file's flushes, and which callers wait for which flush. */
 final class FlushStateMachineTest {
@@ -104,6 +106,20 @@ final class FlushStateMachineTest {
 
     assertThat(flush("fsync", FlushDurabilityLevel.FSYNC))
         .containsExactly(new FlushAction.Sync(OSD, false), new FlushAction.SyncMetadata());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, false", "99, true"})
+  void aWriteDuringAnFsyncIsNotTakenForALostSize(int sizeAtMrc, boolean warns) {
+    content.applyAttributes(attributesWithSize(100).orThrow());
+    flush("fsync", FlushDurabilityLevel.FSYNC);
+    core.onSynced(OSD, Result.ok(new DataSyncReply(5, 1, false)));
+    assertThat(core.onMetadataSynced(OK)).containsExactly(new FlushAction.GetAttributes());
+    content.endWrite(content.target(), 200, true, TIME);
+
+    List<FlushAction> steps = core.onAttributes(attributesWithSize(sizeAtMrc));
+
+    assertThat(steps.contains(new FlushAction.LogRepeatedReport(200))).isEqualTo(warns);
   }
 
   @Test
