@@ -84,9 +84,9 @@ final class MetadataOperationMeter {
           new GetAttributes(inode, timed(to, FileSystemOperationKind.GETATTR));
       case Describe(var inode, var to) ->
           new Describe(inode, timed(to, FileSystemOperationKind.GETATTR));
-      case ReadDirectory(var inode, var afterCookie, var maxEntries, var to) ->
+      case ReadDirectory(var inode, var afterCookie, var maxEntries, var to, var fromName) ->
           new ReadDirectory(
-              inode, afterCookie, maxEntries, timed(to, FileSystemOperationKind.READDIR));
+              inode, afterCookie, maxEntries, timed(to, FileSystemOperationKind.READDIR), fromName);
       case ReadLink(var inode, var to) ->
           new ReadLink(inode, timed(to, FileSystemOperationKind.READLINK));
       case GetXattr(var inode, var name, var to) ->
@@ -175,12 +175,12 @@ final class MetadataOperationMeter {
           new MakeDirectory(parent, name, mode, caller, timed(to, FileSystemOperationKind.MKDIR));
       case MakeSymlink(var parent, var name, var target, var caller, var to) ->
           new MakeSymlink(parent, name, target, caller, timed(to, FileSystemOperationKind.SYMLINK));
-      case Link(var inode, var newParent, var newName, var to) ->
-          new Link(inode, newParent, newName, timed(to, FileSystemOperationKind.LINK));
+      case Link(var inode, var newParent, var newName, var to, var replaces) ->
+          new Link(inode, newParent, newName, timed(to, FileSystemOperationKind.LINK), replaces);
       case Unlink(var parent, var name, var to) ->
           new Unlink(parent, name, timed(to, FileSystemOperationKind.UNLINK));
-      case RemoveDirectory(var parent, var name, var to) ->
-          new RemoveDirectory(parent, name, timed(to, FileSystemOperationKind.RMDIR));
+      case RemoveDirectory(var parent, var name, var to, var expected) ->
+          new RemoveDirectory(parent, name, timed(to, FileSystemOperationKind.RMDIR), expected);
       case Rename(var parent, var name, var newParent, var newName, var mode, var to) ->
           new Rename(
               parent, name, newParent, newName, mode, timed(to, FileSystemOperationKind.RENAME));

@@ -83,7 +83,11 @@ public record AuditEntry(
       case VolumeCommand.RemoveDirectory c -> onEntry(by, Action.RMDIR, c.parent(), c.name());
       case VolumeCommand.Link c ->
           between(
-              by, Action.LINK, Target.of(c.inode()), new Target(c.newParent(), c.newName()), "");
+              by,
+              Action.LINK,
+              Target.of(c.inode()),
+              new Target(c.newParent(), c.newName()),
+              c.replaces().isPresent() ? "replace" : "");
       case VolumeCommand.Rename c ->
           between(
               by,

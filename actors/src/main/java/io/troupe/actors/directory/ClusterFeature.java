@@ -58,7 +58,13 @@ public enum ClusterFeature {
   SEGMENT_INDEX(ProtocolVersions.RELEASE_0_4),
 
   /** The replay of buffered changes, EIO for lost blocks, and the other records of format 6. */
-  SAFE_WRITE_BACK(ProtocolVersions.RELEASE_0_4);
+  SAFE_WRITE_BACK(ProtocolVersions.RELEASE_0_4),
+
+  /**
+   * Conditional links and removals, and listings by name, whose index an older master would not
+   * maintain.
+   */
+  OBJECT_ACCESS(ProtocolVersions.RELEASE_0_4);
 
   private final int firstProtocol;
 

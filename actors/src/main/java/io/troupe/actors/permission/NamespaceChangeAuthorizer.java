@@ -93,19 +93,7 @@ public record NamespaceChangeAuthorizer(
               (directory, caller) ->
                   new VolumeCommand.MakeSymlink(
                       c.parent(), c.name(), c.target(), caller, c.replyTo()));
-      case VolumeCommand.Link c ->
-          AsyncResultCombinators.then(
-              checkWritable(identity, c.newParent(), Name.NONE),
-              directory ->
-                  checkInode(
-                      identity,
-                      c.inode(),
-                      c,
-                      Errno.EPERM,
-                      file ->
-                          PosixPermissions.may(
-                                  identity, file, PermissionBits.READ | PermissionBits.WRITE)
-                              && !PosixPermissions.isPrivilegedFor(identity, file.attributes())));
+      case VolumeCommand.Link c -> link(identity, c);
       case VolumeCommand.Unlink c ->
           AsyncResultCombinators.then(
               authorizeRemoval(identity, c.parent(), c.name(), false),
@@ -287,6 +275,27 @@ public record NamespaceChangeAuthorizer(
                         Errno.EACCES);
                   });
         });
+  }
+
+  private CompletionStage<Result<AuthorizedChange>> link(
+      UserIdentity identity, VolumeCommand.Link c) {
+    CompletionStage<Result<List<DentryPrecondition>>> entry =
+        c.replaces().isPresent()
+            ? authorizeRemoval(identity, c.newParent(), c.newName(), false)
+            : AsyncResultCombinators.map(
+                checkWritable(identity, c.newParent(), Name.NONE), _ -> List.of());
+    return AsyncResultCombinators.then(
+        entry,
+        observed ->
+            AsyncResultCombinators.then(
+                inodeLookup.find(identity, c.inode(), Name.NONE),
+                file ->
+                    AsyncResultCombinators.okIf(
+                        PosixPermissions.may(
+                                identity, file, PermissionBits.READ | PermissionBits.WRITE)
+                            && !PosixPermissions.isPrivilegedFor(identity, file.attributes()),
+                        new AuthorizedChange(c, observed),
+                        Errno.EPERM)));
   }
 
   private CompletionStage<Result<AuthorizedChange>> rename(

@@ -43,6 +43,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.ErasureCode;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -543,6 +544,7 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         ReplicaCommand.Fence.class,
         PartSplit.class,
         BufferedMetadataChange.AddXattr.class,
-        BufferedMetadataChange.SetSizeMark.class);
+        BufferedMetadataChange.SetSizeMark.class,
+        ExpectedInode.class);
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.actors.transaction;
 
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.schema.AddedInLaterRelease;
@@ -85,12 +86,20 @@ public sealed interface TransactionParticipantOperation {
    *
    * @param directory the parent of the link; 0 if an older release sent it
    * @param trees the subtrees of that directory
+   * @param expected checked by the prepare, and not stored
    */
   record Unlink(
-      long inode, @AddedInLaterRelease long directory, @AddedInLaterRelease List<Long> trees)
+      long inode,
+      @AddedInLaterRelease long directory,
+      @AddedInLaterRelease List<Long> trees,
+      @AddedInLaterRelease Optional<ExpectedInode> expected)
       implements TransactionParticipantOperation {
     public Unlink {
       trees = List.copyOf(trees);
+    }
+
+    public Unlink(long inode, long directory, List<Long> trees) {
+      this(inode, directory, trees, Optional.empty());
     }
 
     @Override
@@ -99,8 +108,17 @@ public sealed interface TransactionParticipantOperation {
     }
   }
 
-  /** Removes an empty directory. */
-  record RemoveDirectory(long inode) implements TransactionParticipantOperation {
+  /**
+   * Removes an empty directory.
+   *
+   * @param expected checked by the prepare, and not stored
+   */
+  record RemoveDirectory(long inode, @AddedInLaterRelease Optional<ExpectedInode> expected)
+      implements TransactionParticipantOperation {
+    public RemoveDirectory(long inode) {
+      this(inode, Optional.empty());
+    }
+
     @Override
     public int partition() {
       return PartitionId.numberOf(inode);

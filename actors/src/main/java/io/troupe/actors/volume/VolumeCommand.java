@@ -14,6 +14,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.PartSplit;
@@ -95,10 +96,21 @@ public sealed interface VolumeCommand {
    *
    * @param afterCookie 0 to start, otherwise the cookie of the last entry seen
    * @param maxEntries 1..4096
+   * @param fromName makes the master list in the order of the names' bytes, from this name on, and
+   *     ignore the cookie. While it indexes a large directory, each page is empty and not the last
    */
   record ReadDirectory(
-      long inode, long afterCookie, int maxEntries, ActorRef<Result<DirectoryPage>> replyTo)
-      implements Read {}
+      long inode,
+      long afterCookie,
+      int maxEntries,
+      ActorRef<Result<DirectoryPage>> replyTo,
+      @AddedInLaterRelease Optional<Name> fromName)
+      implements Read {
+    public ReadDirectory(
+        long inode, long afterCookie, int maxEntries, ActorRef<Result<DirectoryPage>> replyTo) {
+      this(inode, afterCookie, maxEntries, replyTo, Optional.empty());
+    }
+  }
 
   record ReadLink(long inode, ActorRef<Result<byte[]>> replyTo) implements Read {}
 
@@ -760,13 +772,37 @@ public sealed interface VolumeCommand {
       long parent, Name name, byte[] target, Caller caller, ActorRef<Result<Attributes>> replyTo)
       implements Change {}
 
-  record Link(long inode, long newParent, Name newName, ActorRef<Result<Attributes>> replyTo)
-      implements Change {}
+  /**
+   * Gives a file another name, or its first.
+   *
+   * @param replaces lets the link take the name from a regular file in the same commit. EEXIST if
+   *     the name has another inode than expected, and ENOENT if it must exist and does not
+   */
+  record Link(
+      long inode,
+      long newParent,
+      Name newName,
+      ActorRef<Result<Attributes>> replyTo,
+      @AddedInLaterRelease Optional<ExpectedInode> replaces)
+      implements Change {
+    public Link(long inode, long newParent, Name newName, ActorRef<Result<Attributes>> replyTo) {
+      this(inode, newParent, newName, replyTo, Optional.empty());
+    }
+  }
 
   record Unlink(long parent, Name name, ActorRef<Result<Done>> replyTo) implements Change {}
 
-  record RemoveDirectory(long parent, Name name, ActorRef<Result<Done>> replyTo)
-      implements Change {}
+  /** Removes an empty directory; EEXIST if it is not the expected one, or has changed. */
+  record RemoveDirectory(
+      long parent,
+      Name name,
+      ActorRef<Result<Done>> replyTo,
+      @AddedInLaterRelease Optional<ExpectedInode> expected)
+      implements Change {
+    public RemoveDirectory(long parent, Name name, ActorRef<Result<Done>> replyTo) {
+      this(parent, name, replyTo, Optional.empty());
+    }
+  }
 
   record Rename(
       long parent,

@@ -10,6 +10,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
@@ -231,13 +232,14 @@ public record MetadataChangeRouter(
         r -> new VolumeCommand.MakeSymlink(parent, name, target, caller, r));
   }
 
-  public CompletionStage<Result<Attributes>> link(long inode, long parent, Name name) {
+  public CompletionStage<Result<Attributes>> link(
+      long inode, long parent, Name name, Optional<ExpectedInode> replaces) {
     return addName(
         mrc.across(),
         parent,
         name,
-        (f, places) -> f.link(inode, parent, name),
-        r -> new VolumeCommand.Link(inode, parent, name, r));
+        (f, places) -> replaces.isEmpty() ? f.link(inode, parent, name) : Optional.empty(),
+        r -> new VolumeCommand.Link(inode, parent, name, r, replaces));
   }
 
   /**
@@ -255,15 +257,17 @@ public record MetadataChangeRouter(
         r -> new VolumeCommand.Unlink(parent, name, r));
   }
 
-  public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    boolean mayDefer = backlogs.filter(MetadataWriteBack::defersRemoveDirectory).isPresent();
+  public CompletionStage<Result<Done>> removeDirectory(
+      long parent, Name name, Optional<ExpectedInode> expected) {
+    boolean mayDefer =
+        expected.isEmpty() && backlogs.filter(MetadataWriteBack::defersRemoveDirectory).isPresent();
     return removeName(
         parent,
         name,
         mrc.mailbox().memo(),
         (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
         () -> {},
-        r -> new VolumeCommand.RemoveDirectory(parent, name, r));
+        r -> new VolumeCommand.RemoveDirectory(parent, name, r, expected));
   }
 
   /**

@@ -468,7 +468,9 @@ final class DelegatedMetadataCache {
           cacheIfCurrent(partition, stamp, e.attributes());
           cacheIfCurrent(partition, stamp, c.inode(), e.name(), e.attributes().inode());
         }
-        cacheListing(partition, stamp, c, page);
+        if (c.fromName().isEmpty()) {
+          cacheListing(partition, stamp, c, page);
+        }
       }
       default -> {}
     }

@@ -76,6 +76,7 @@ public final class InFlightMetadataChange {
       case VolumeCommand.Unlink c -> true;
       case VolumeCommand.RemoveDirectory c -> true;
       case VolumeCommand.Rename c -> true;
+      case VolumeCommand.Link c -> c.replaces().isPresent();
       case null, default -> false;
     };
   }

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
@@ -36,6 +37,9 @@ sealed interface GatewayRequest<T> {
   record ReadDirectory(long inode, long afterCookie, int maxEntries)
       implements InodeRead<DirectoryPage> {}
 
+  record ReadDirectoryByName(long inode, Name from, int maxEntries)
+      implements InodeRead<DirectoryPage> {}
+
   record ReadLink(long inode) implements InodeRead<byte[]> {}
 
   record GetXattr(long inode, Name name) implements InodeRead<byte[]> {}
@@ -45,6 +49,8 @@ sealed interface GatewayRequest<T> {
   record MayOpen(long inode, int uid, int rights) implements InodeRead<Done> {}
 
   record Describe(long inode) implements InodeRead<String> {}
+
+  record GetNewFileRedundancy(long directory) implements InodeRead<Integer> {}
 
   record Open(long inode) implements InodeRead<OpenedFile> {}
 
@@ -66,11 +72,13 @@ sealed interface GatewayRequest<T> {
   record MakeSymlink(long parent, Name name, byte[] target, Caller caller)
       implements InodeChange<Attributes> {}
 
-  record Link(long inode, long newParent, Name newName) implements InodeChange<Attributes> {}
+  record Link(long inode, long newParent, Name newName, Optional<ExpectedInode> replaces)
+      implements InodeChange<Attributes> {}
 
   record Unlink(long parent, Name name) implements InodeChange<Done> {}
 
-  record RemoveDirectory(long parent, Name name) implements InodeChange<Done> {}
+  record RemoveDirectory(long parent, Name name, Optional<ExpectedInode> expected)
+      implements InodeChange<Done> {}
 
   record Rename(long parent, Name name, long newParent, Name newName, RenameMode mode)
       implements InodeChange<Done> {}

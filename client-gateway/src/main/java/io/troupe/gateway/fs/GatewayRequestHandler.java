@@ -13,6 +13,9 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.actor.AdminRequest;
 import io.troupe.gateway.locks.ClientLocks;
@@ -87,12 +90,23 @@ record GatewayRequestHandler(
       case GatewayRequest.GetAttributes c -> router.readerOf(c.inode()).getAttributes(c.inode());
       case GatewayRequest.ReadDirectory c ->
           router.readerOf(c.inode()).readDirectory(c.inode(), c.afterCookie(), c.maxEntries());
+      case GatewayRequest.ReadDirectoryByName c ->
+          SnapshotInodeNumbers.isLive(c.inode())
+              ? parts.names.readDirectoryByName(c.inode(), c.from(), c.maxEntries())
+              : failed(Errno.EOPNOTSUPP, "a directory in a snapshot cannot be listed by name");
       case GatewayRequest.ReadLink c -> router.readerOf(c.inode()).readLink(c.inode());
       case GatewayRequest.GetXattr c -> router.readerOf(c.inode()).getXattr(c.inode(), c.name());
       case GatewayRequest.ListXattrs c -> router.readerOf(c.inode()).listXattrs(c.inode());
       case GatewayRequest.MayOpen c ->
           router.readerOf(c.inode()).mayOpen(c.inode(), c.uid(), c.rights());
       case GatewayRequest.Describe c -> router.readerOf(c.inode()).describe(c.inode());
+      case GatewayRequest.GetNewFileRedundancy(long directory) ->
+          parts
+              .mrc
+              .<AttributesAndLayout>read(
+                  PartitionId.ofInode(parts.volume, directory),
+                  r -> new VolumeCommand.Describe(directory, r))
+              .thenApply(found -> found.map(AttributesAndLayout::newFileRedundancy));
       case GatewayRequest.Open c -> router.readerOf(c.inode()).open(c.inode());
       case GatewayRequest.GetAllocatedBytes c ->
           router.readerOf(c.file().inode()).allocatedBytes(c.file());
@@ -130,7 +144,7 @@ record GatewayRequestHandler(
           router.remove(
               c.parent(),
               c.name(),
-              change(() -> parts.changes.removeDirectory(c.parent(), c.name())));
+              change(() -> parts.changes.removeDirectory(c.parent(), c.name(), c.expected())));
       case GatewayRequest.Rename c ->
           router.rename(c.parent(), c.name(), c.newParent(), c.newName(), change(() -> rename(c)));
       case GatewayRequest.SetAttributes c ->
@@ -261,7 +275,7 @@ record GatewayRequestHandler(
 
   private CompletionStage<Result<Attributes>> link(GatewayRequest.Link c) {
     return parts.attributes.overlaid(
-        () -> parts.changes.link(c.inode(), c.newParent(), c.newName()));
+        () -> parts.changes.link(c.inode(), c.newParent(), c.newName(), c.replaces()));
   }
 
   private CompletionStage<Result<Done>> unlink(GatewayRequest.Unlink c) {

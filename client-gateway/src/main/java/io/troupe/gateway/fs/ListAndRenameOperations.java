@@ -25,6 +25,7 @@ import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,6 +59,16 @@ record ListAndRenameOperations(
             page.entries().isEmpty() && !page.last()
                 ? readDirectory(inode, page.next(), maxEntries)
                 : ok(page));
+  }
+
+  CompletionStage<Result<DirectoryPage>> readDirectoryByName(
+      long inode, Name from, int maxEntries) {
+    return files.overlaid(
+        () ->
+            mrc.<DirectoryPage>ask(
+                PartitionId.ofInode(volume, inode),
+                r -> new VolumeCommand.ReadDirectory(inode, 0, maxEntries, r, Optional.of(from))),
+        ListAndRenameOperations::overlay);
   }
 
   private static DirectoryPage overlay(DirectoryPage page, UnaryOperator<Attributes> overlay) {

@@ -14,6 +14,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.Redundancy;
 import io.troupe.actors.id.FileId;
@@ -53,6 +54,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * A volume of the cluster, as a file system of inodes. Every call is a message to the volume's
@@ -346,6 +348,22 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return gateway.ask(new GatewayRequest.ReadDirectory(inode, afterCookie, maxEntries));
   }
 
+  /**
+   * Reads a page of a directory in the order of the names' unsigned bytes. A page may be empty
+   * without being the last, in particular while the MRC indexes a large directory; repeat the call
+   * then.
+   *
+   * @param from the first name to return, which need not exist and may be empty
+   * @param maxEntries 1..4096
+   */
+  @InternalApi
+  public CompletionStage<Result<DirectoryPage>> readDirectoryByName(
+      long inode, Name from, int maxEntries) {
+    return ClusterFeature.OBJECT_ACCESS.isEnabled(cluster.view())
+        ? gateway.ask(new GatewayRequest.ReadDirectoryByName(inode, from, maxEntries))
+        : UpgradeRequired.refusal();
+  }
+
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
     return gateway.ask(new GatewayRequest.ReadLink(inode));
@@ -394,7 +412,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return change(new GatewayRequest.Link(inode, newParent, newName));
+    return change(new GatewayRequest.Link(inode, newParent, newName, Optional.empty()));
+  }
+
+  /**
+   * Like {@link #link}, but replaces a file atomically; see {@link VolumeCommand.Link}. The caller
+   * must sync the new file first, or a power failure can destroy both.
+   */
+  @InternalApi
+  public CompletionStage<Result<Attributes>> linkReplacing(
+      long inode, long newParent, Name newName, ExpectedInode expected) {
+    return ClusterFeature.OBJECT_ACCESS.isEnabled(cluster.view())
+        ? change(new GatewayRequest.Link(inode, newParent, newName, Optional.of(expected)))
+        : UpgradeRequired.refusal();
   }
 
   @Override
@@ -404,7 +434,17 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return change(new GatewayRequest.RemoveDirectory(parent, name));
+    return change(new GatewayRequest.RemoveDirectory(parent, name, Optional.empty()));
+  }
+
+  /** Like {@link #removeDirectory}, but fails with EEXIST if the directory has changed. */
+  @InternalApi
+  public CompletionStage<Result<Done>> removeDirectoryIfUnchanged(
+      long parent, Name name, Attributes seen) {
+    return ClusterFeature.OBJECT_ACCESS.isEnabled(cluster.view())
+        ? change(
+            new GatewayRequest.RemoveDirectory(parent, name, Optional.of(ExpectedInode.of(seen))))
+        : UpgradeRequired.refusal();
   }
 
   @Override
@@ -655,6 +695,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<String>> describe(long inode) {
     return gateway.ask(new GatewayRequest.Describe(inode));
+  }
+
+  /** Returns what a live directory sets for its new files; 0 for the volume's default. */
+  @InternalApi
+  public CompletionStage<Result<Integer>> newFileRedundancy(long directory) {
+    return gateway.ask(new GatewayRequest.GetNewFileRedundancy(directory));
   }
 
   @Override

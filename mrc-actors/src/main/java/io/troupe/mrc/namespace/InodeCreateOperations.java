@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
@@ -300,16 +301,9 @@ public record InodeCreateOperations(
         && checkNewName(newParent, newName) instanceof Result.Failed<InodeRecord> f) {
       return f.as();
     }
-    Result<InodeRecord> source = NamespaceReader.existing(tree, inode);
+    Result<InodeRecord> source = linkable(inode);
     if (!(source instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
       return NamespaceReader.failure(source);
-    }
-    if (tree.hasTransactionLock(inode)) {
-      return NamespaceReader.lockedByTransaction("inode " + inode);
-    }
-    Optional<Errno> error = checkLinkable(tree, r);
-    if (error.isPresent()) {
-      return Result.failed(error.get());
     }
     Result<InodeRecord> free = checkNewName(newParent, newName);
     if (!(free instanceof Result.Ok<InodeRecord>(InodeRecord directory))) {
@@ -323,6 +317,49 @@ public record InodeCreateOperations(
     }
     InodeRecord linked = addLink(tree, r, newParent, directory.attributes().trees(), now);
     tree.put(directory.touched(0, now));
+    return Result.ok(linked.attributes());
+  }
+
+  private Result<InodeRecord> linkable(long inode) {
+    Result<InodeRecord> source = NamespaceReader.existing(tree, inode);
+    if (!(source instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return source;
+    }
+    if (tree.hasTransactionLock(inode)) {
+      return NamespaceReader.lockedByTransaction("inode " + inode);
+    }
+    return checkLinkable(tree, r).<Result<InodeRecord>>map(Result::failed).orElse(source);
+  }
+
+  /** Like {@link #link}, but takes the name from its file. EXDEV if either file is remote. */
+  Result<Attributes> linkReplacing(
+      long inode, long parent, Name name, ExpectedInode expected, UnlinkOperations unlinks) {
+    Result<UnlinkOperations.ResolvedEntry> found = unlinks.find(parent, name, Errno.EEXIST);
+    if (found instanceof Result.Failed<UnlinkOperations.ResolvedEntry> f) {
+      return f.errno() == Errno.ENOENT && !expected.mustExist()
+          ? link(inode, parent, name)
+          : f.as();
+    }
+    UnlinkOperations.ResolvedEntry old = found.orThrow();
+    Optional<Errno> error = expected.checkReplacement(old.inode().attributes());
+    if (error.isPresent()) {
+      return Result.failed(error.get());
+    }
+    if (old.entry().inode() == inode) {
+      return Result.ok(old.inode().attributes());
+    }
+    Result<InodeRecord> source = linkable(inode);
+    if (!(source instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return NamespaceReader.failure(source);
+    }
+    List<Long> trees = old.directory().attributes().trees();
+    if (!tree.boundaryLinks().mayLink(r.attributes(), trees)) {
+      return RenameChecks.crossSubtreeError();
+    }
+    tree.retargetEntry(parent, old.entry(), inode);
+    InodeRecord linked = addLink(tree, r, parent, trees, now);
+    unlinks.dropLink(old.inode(), parent, trees);
+    tree.put(old.directory().touched(0, now));
     return Result.ok(linked.attributes());
   }
 }

@@ -49,7 +49,9 @@ public enum MetadataTableId {
    * value is empty unless it is a regular file. Its extended attributes stay in place, because one
    * commit could not move them all.
    */
-  RETAINED("mrc.retained");
+  RETAINED("mrc.retained"),
+  /** volume, directory, optional name → see {@link NameIndex}. */
+  NAME("mrc.name");
 
   private final String index;
 

@@ -17,7 +17,7 @@ import java.util.UUID;
  * DENTRY              | volume uuid (16) | directory inode (8) | cookie (8) |
  * XATTR               | volume uuid (16) | inode (8) | name (1..255) |
  * OUTCOME             | volume uuid (16) | partition (2) | client (16) | slot (2) |
- * HOLD                | volume uuid (16) | inode (8) | name (0..255) |
+ * HOLD, NAME          | volume uuid (16) | inode (8) | name (0..255) |
  * INTENT, DECISION    | volume uuid (16) | partition (2) | start (8) | coordinator (2) | nonce (8) |
  * HOLDER, FEED, AUDIT | volume uuid (16) | partition (2) | holder or number (8) |
  * HEAD                | volume uuid (16) | partition (2) |

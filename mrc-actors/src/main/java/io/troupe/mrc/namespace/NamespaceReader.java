@@ -151,7 +151,8 @@ public final class NamespaceReader {
 
   /** Lists a directory. An entry that refers to another partition has only its inode number. */
   public Result<DirectoryPage> readDirectory(long inode, long afterCookie, int maxEntries) {
-    return readDirectory(inode, afterCookie, maxEntries, transactionsWithin(inode));
+    return readDirectory(
+        inode, afterCookie, Optional.empty(), maxEntries, transactionsWithin(inode));
   }
 
   /** Returns the transactions that have locked a directory or any of its entries. */
@@ -162,19 +163,26 @@ public final class NamespaceReader {
   /**
    * Lists a directory for a request that has waited. The entries are no older than the request.
    *
+   * @param fromName see {@link io.troupe.actors.volume.VolumeCommand.ReadDirectory}
    * @param open the transactions with locks in the directory when the request arrived. Their
    *     effects in other partitions may have been visible by then, so they must end first. Those
    *     prepared later were not yet visible
    */
   public Result<DirectoryPage> readDirectory(
-      long inode, long afterCookie, int maxEntries, Set<TransactionId> open) {
-    return inSnapshot(snapshot -> readDirectory(snapshot, inode, afterCookie, maxEntries, open));
+      long inode,
+      long afterCookie,
+      Optional<Name> fromName,
+      int maxEntries,
+      Set<TransactionId> open) {
+    return inSnapshot(
+        snapshot -> readDirectory(snapshot, inode, afterCookie, fromName, maxEntries, open));
   }
 
   private static Result<DirectoryPage> readDirectory(
       PartitionMetadataReader tables,
       long inode,
       long afterCookie,
+      Optional<Name> fromName,
       int maxEntries,
       Set<TransactionId> open) {
     Result<InodeRecord> directory = directory(tables, inode);
@@ -185,7 +193,14 @@ public final class NamespaceReader {
       return lockedByTransaction("directory " + inode);
     }
     int limit = Math.max(1, Math.min(maxEntries, MAX_PAGE));
-    List<Dentry> found = tables.list(inode, Math.max(0, afterCookie), limit);
+    Optional<List<Dentry>> listed =
+        fromName.isPresent()
+            ? tables.names().list(inode, fromName.get(), limit)
+            : Optional.of(tables.list(inode, Math.max(0, afterCookie), limit));
+    if (listed.isEmpty()) {
+      return Result.ok(new DirectoryPage(List.of(), d.parent(), false));
+    }
+    List<Dentry> found = listed.get();
     List<DirectoryEntry> entries = new ArrayList<>(found.size());
     for (Dentry e : found) {
       (tables.isLocal(e.inode())

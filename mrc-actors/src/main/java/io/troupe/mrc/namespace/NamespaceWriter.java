@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.PartSplit;
 import io.troupe.actors.fs.ReplicaLocationList;
@@ -128,9 +129,14 @@ public final class NamespaceWriter {
           n.creates().makeDirectory(c.parent(), c.name(), c.mode(), c.caller());
       case VolumeCommand.MakeSymlink c ->
           n.creates().makeSymlink(c.parent(), c.name(), c.target(), c.caller());
+      case VolumeCommand.Link c when c.replaces().isPresent() ->
+          n.creates()
+              .linkReplacing(
+                  c.inode(), c.newParent(), c.newName(), c.replaces().get(), n.unlinks());
       case VolumeCommand.Link c -> n.creates().link(c.inode(), c.newParent(), c.newName());
       case VolumeCommand.Unlink c -> n.unlinks().unlink(c.parent(), c.name());
-      case VolumeCommand.RemoveDirectory c -> n.unlinks().removeDirectory(c.parent(), c.name());
+      case VolumeCommand.RemoveDirectory c ->
+          n.unlinks().removeDirectory(c.parent(), c.name(), c.expected().orElse(ExpectedInode.ANY));
       case VolumeCommand.Rename c ->
           n.renames().rename(c.parent(), c.name(), c.newParent(), c.newName(), c.mode());
       case VolumeCommand.SetAttributes c -> n.attributes().setAttributes(c.inode(), c.change());
@@ -143,6 +149,10 @@ public final class NamespaceWriter {
                   reportedMtime(c, origin),
                   c.clearPrivileges(),
                   c.gaplessFrom());
+      // A prepared removal has checked its condition, which this change would invalidate.
+      case VolumeCommand.SetXattr c
+          when origin instanceof ChangeOrigin.Direct && isLockedDirectory(c.inode()) ->
+          NamespaceReader.lockedByTransaction("inode " + c.inode());
       case VolumeCommand.SetXattr c ->
           n.xattrs().setXattr(c.inode(), c.name(), c.value(), c.mode());
       case VolumeCommand.RemoveXattr c -> n.xattrs().removeXattr(c.inode(), c.name());
@@ -211,6 +221,24 @@ public final class NamespaceWriter {
 
   public PartitionLifecycle lifecycle() {
     return new PartitionLifecycle(tables, now);
+  }
+
+  private boolean isLockedDirectory(long inode) {
+    return tables.hasTransactionLock(inode)
+        && NamespaceReader.directory(tables, inode) instanceof Result.Ok<InodeRecord>;
+  }
+
+  /** Takes one step towards the index that lists a large directory by name. */
+  public Result<Done> indexNames(long directory) {
+    if (!tables.isLive()) {
+      return volumeRemoved();
+    }
+    return NamespaceReader.directory(tables, directory)
+        .map(
+            _ -> {
+              tables.names().buildStep(directory, overlay);
+              return Done.DONE;
+            });
   }
 
   // ---- delegations and the change feed

@@ -148,6 +148,10 @@ public class PartitionMetadataReader {
     return found;
   }
 
+  NameIndex names() {
+    return new NameIndex(this, records);
+  }
+
   boolean isEmpty(long directory) {
     return list(directory, 0, 1).isEmpty();
   }

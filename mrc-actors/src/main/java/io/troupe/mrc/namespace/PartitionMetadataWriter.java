@@ -127,6 +127,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
       return false;
     }
     put(directory, new Dentry(first + ordinal, inode, name));
+    names().entryAdded(directory, name, overlay);
     footprint.entryChanged(directory, name, 0, inode);
     return true;
   }
@@ -152,6 +153,7 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
       put(directory, new Dentry(entry.cookie(), moved.inode(), moved.name()));
     }
     deleteVersioned(MetadataTableId.DENTRY, keys.dentry(directory, last));
+    names().entryRemoved(directory, entry.name(), overlay);
     footprint.entryChanged(directory, entry.name(), entry.inode(), 0);
   }
 
@@ -172,6 +174,9 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     recount(inode, Optional.empty());
     deleteVersioned(MetadataTableId.INODE, keys.inode(inode));
     footprint.keyChanged(inode);
+    if (r.isDirectory()) {
+      names().directoryRemoved(inode, overlay);
+    }
     if (r.pendingTruncate().isPresent()) {
       snapshots.setTruncatePending(inode, false);
     }

@@ -20,6 +20,7 @@ public final class PurgePosition {
           MetadataTableId.INTENT,
           MetadataTableId.DECISION,
           MetadataTableId.DENTRY,
+          MetadataTableId.NAME,
           MetadataTableId.XATTR,
           MetadataTableId.ORPHAN,
           MetadataTableId.HANDED,

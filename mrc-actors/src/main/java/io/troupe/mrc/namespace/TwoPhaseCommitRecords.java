@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.quota.Account;
@@ -134,16 +135,24 @@ public record TwoPhaseCommitRecords(
                           .or(() -> checkSubtreeBoundary(l, r)))
               .orElse(Optional.of(Errno.ENOENT));
       case TransactionParticipantOperation.Unlink u ->
-          checkInode(u.inode(), r -> r.isDirectory() ? Optional.of(Errno.EISDIR) : NONE);
+          checkInode(
+              u.inode(),
+              r -> r.isDirectory() ? Optional.of(Errno.EISDIR) : checkExpected(u.expected(), r));
       case TransactionParticipantOperation.RemoveDirectory d ->
           checkInode(
               d.inode(),
               r ->
                   !r.isDirectory()
                       ? Optional.of(Errno.ENOTDIR)
-                      : tables.isEmpty(d.inode()) ? NONE : Optional.of(Errno.ENOTEMPTY));
+                      : tables.isEmpty(d.inode())
+                          ? checkExpected(d.expected(), r)
+                          : Optional.of(Errno.ENOTEMPTY));
       case TransactionParticipantOperation.Move m -> checkInode(m.inode(), r -> NONE);
     };
+  }
+
+  private static Optional<Errno> checkExpected(Optional<ExpectedInode> expected, InodeRecord r) {
+    return expected.filter(e -> !e.matches(r.attributes())).map(_ -> Errno.EEXIST);
   }
 
   private Optional<Errno> checkSubtreeBoundary(

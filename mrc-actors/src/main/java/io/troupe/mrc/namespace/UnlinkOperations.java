@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
@@ -75,6 +76,10 @@ public final class UnlinkOperations {
   }
 
   public Result<Done> removeDirectory(long parent, Name name) {
+    return removeDirectory(parent, name, ExpectedInode.ANY);
+  }
+
+  Result<Done> removeDirectory(long parent, Name name, ExpectedInode expected) {
     Errno dotsError = name.length() == 1 ? Errno.EINVAL : Errno.ENOTEMPTY;
     Result<ResolvedEntry> found = find(parent, name, dotsError);
     if (!(found instanceof Result.Ok<ResolvedEntry>(ResolvedEntry f))) {
@@ -90,6 +95,9 @@ public final class UnlinkOperations {
     }
     if (settled || !tables.isEmpty(inode)) {
       return Result.failed(Errno.ENOTEMPTY);
+    }
+    if (!expected.matches(f.inode().attributes())) {
+      return Result.failed(Errno.EEXIST);
     }
     tables.remove(parent, f.entry());
     tables.put(f.directory().touched(-1, now));

@@ -71,9 +71,19 @@ public final class DirectoryEntryResolver {
       Result<DirectoryPage> found,
       ActorRef<Result<DirectoryPage>> replyTo,
       Predicate<Result<?>> interceptor) {
-    if (interceptor.test(found)) {
-      return;
+    if (!interceptor.test(found)) {
+      readDirectory(found, replyTo, false);
     }
+  }
+
+  /**
+   * Answers a listing, given the local page.
+   *
+   * @param keepsReplaced whether a missing inode causes EAGAIN, because its name may have another
+   *     now
+   */
+  public void readDirectory(
+      Result<DirectoryPage> found, ActorRef<Result<DirectoryPage>> replyTo, boolean keepsReplaced) {
     if (found instanceof Result.Ok<DirectoryPage>(DirectoryPage page)) {
       Map<Integer, List<Long>> remoteInodes =
           page.entries().stream()
@@ -81,7 +91,7 @@ public final class DirectoryEntryResolver {
               .filter(inode -> PartitionId.numberOf(inode) != partition.number())
               .collect(Collectors.groupingBy(PartitionId::numberOf));
       if (!remoteInodes.isEmpty()) {
-        complete(page, remoteInodes, replyTo);
+        complete(page, remoteInodes, replyTo, keepsReplaced);
         return;
       }
     }
@@ -92,7 +102,8 @@ public final class DirectoryEntryResolver {
   private void complete(
       DirectoryPage page,
       Map<Integer, List<Long>> remoteInodes,
-      ActorRef<Result<DirectoryPage>> replyTo) {
+      ActorRef<Result<DirectoryPage>> replyTo,
+      boolean keepsReplaced) {
     List<CompletableFuture<Result<List<Attributes>>>> requests = new ArrayList<>();
     remoteInodes.forEach(
         (number, inodes) ->
@@ -115,7 +126,11 @@ public final class DirectoryEntryResolver {
                     }
                     some.forEach(a -> known.put(a.inode(), a));
                   }
-                  replyTo.tell(Result.ok(completed(page, known)));
+                  DirectoryPage completed = completed(page, known);
+                  replyTo.tell(
+                      keepsReplaced && completed.entries().size() < page.entries().size()
+                          ? Result.failed(Errno.EAGAIN, "an entry has changed during the listing")
+                          : Result.ok(completed));
                   return true;
                 });
   }

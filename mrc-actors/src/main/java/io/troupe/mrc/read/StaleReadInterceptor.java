@@ -228,6 +228,8 @@ public final class StaleReadInterceptor extends BehaviorInterceptor<VolumeComman
         new DirectoryEntryResolver(partition, remotes.apply(relaxed.maxAge()));
     switch (relaxed.read()) {
       case VolumeCommand.Lookup c -> directoryEntryResolver.lookup(namespace, c, held);
+      case VolumeCommand.ReadDirectory c when c.fromName().isPresent() ->
+          c.refuse(Errno.EOPNOTSUPP, "only the master lists by name, and only live directories");
       case VolumeCommand.ReadDirectory c ->
           directoryEntryResolver.readDirectory(
               namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),

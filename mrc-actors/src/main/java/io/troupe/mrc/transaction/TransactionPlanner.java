@@ -3,6 +3,7 @@ package io.troupe.mrc.transaction;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
@@ -28,19 +29,7 @@ record TransactionPlanner(
       case VolumeCommand.Unlink t -> answer.accept(unlink(t));
       case VolumeCommand.RemoveDirectory t -> answer.accept(removeDirectory(t));
       case VolumeCommand.Link t ->
-          ifInSameSubtrees(
-              t.newParent(),
-              t.inode(),
-              answer,
-              () ->
-                  answer.accept(
-                      Result.ok(
-                          TransactionPlan.of(
-                              new TransactionParticipantOperation.Link(
-                                  t.inode(), t.newParent(), Optional.of(subtreesOf(t.newParent()))),
-                              new TransactionParticipantOperation.Entry(
-                                  t.newParent(), t.newName(), 0, t.inode(), 0),
-                              t.inode()))));
+          ifInSameSubtrees(t.newParent(), t.inode(), answer, () -> link(t, answer));
       case VolumeCommand.Rename t ->
           ifInSameSubtrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
       default -> throw new IllegalArgumentException(change + " cannot span partitions");
@@ -101,6 +90,62 @@ record TransactionPlanner(
         .orElse(Result.failed(Errno.ESTALE));
   }
 
+  private void link(VolumeCommand.Link t, Consumer<Result<TransactionPlan>> answer) {
+    long old = t.replaces().isPresent() ? local.records().target(t.newParent(), t.newName()) : 0;
+    if (old != 0) {
+      peers.follow(
+          old,
+          found ->
+              answer.accept(
+                  switch (found) {
+                    case Result.Ok<Attributes>(Attributes file) -> linkOver(t, file);
+                    case Result.Failed<Attributes> f -> f.as();
+                  }));
+    } else if (t.replaces().filter(ExpectedInode::mustExist).isPresent()) {
+      answer.accept(Result.failed(Errno.ESTALE));
+    } else {
+      answer.accept(Result.ok(TransactionPlan.of(newLink(t), entryOf(t, 0, t.inode()), t.inode())));
+    }
+  }
+
+  private Result<TransactionPlan> linkOver(VolumeCommand.Link t, Attributes old) {
+    Optional<Errno> error = t.replaces().orElseThrow().checkReplacement(old);
+    if (error.isPresent() || old.inode() == t.inode()) {
+      Result<ReplyCacheEntry.Value> answer =
+          error.isPresent()
+              ? Result.failed(error.get())
+              : Result.ok(new ReplyCacheEntry.Value(t.inode(), false));
+      return Result.ok(
+          new TransactionPlan(
+              List.of(),
+              List.of(entryOf(t, old.inode(), old.inode())),
+              List.of(),
+              0,
+              Optional.of(answer)));
+    }
+    TransactionPlan plan =
+        divide(
+            List.of(
+                entryOf(t, old.inode(), t.inode()),
+                newLink(t),
+                new TransactionParticipantOperation.Unlink(
+                    old.inode(), t.newParent(), subtreesOf(t.newParent()), t.replaces())),
+            List.of());
+    return Result.ok(
+        new TransactionPlan(
+            plan.toPrepare(), plan.withDecision(), List.of(), t.inode(), Optional.empty()));
+  }
+
+  private TransactionParticipantOperation newLink(VolumeCommand.Link t) {
+    return new TransactionParticipantOperation.Link(
+        t.inode(), t.newParent(), Optional.of(subtreesOf(t.newParent())));
+  }
+
+  private static TransactionParticipantOperation.Entry entryOf(
+      VolumeCommand.Link t, long from, long to) {
+    return new TransactionParticipantOperation.Entry(t.newParent(), t.newName(), from, to, 0);
+  }
+
   private Result<TransactionPlan> unlink(VolumeCommand.Unlink t) {
     long inode = local.records().target(t.parent(), t.name());
     return inode == 0
@@ -119,7 +164,7 @@ record TransactionPlanner(
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             TransactionPlan.of(
-                new TransactionParticipantOperation.RemoveDirectory(inode),
+                new TransactionParticipantOperation.RemoveDirectory(inode, t.expected()),
                 new TransactionParticipantOperation.Entry(t.parent(), t.name(), inode, 0, -1),
                 0));
   }

@@ -125,7 +125,9 @@ final class CrossPartitionHandler implements LocalTransactionServices {
     } catch (RecordCacheMiss first) {
       // Each entry's inode may miss too, so load the whole page at once.
       throw new RecordCacheMiss(
-          () -> namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), Set.of()));
+          () ->
+              namespace.readDirectory(
+                  c.inode(), c.afterCookie(), c.fromName(), c.maxEntries(), Set.of()));
     }
   }
 
@@ -136,10 +138,11 @@ final class CrossPartitionHandler implements LocalTransactionServices {
       Set<TransactionId> open,
       BiConsumer<DirectoryPage, Runnable> admission) {
     Result<DirectoryPage> found =
-        reader.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), open);
+        reader.readDirectory(c.inode(), c.afterCookie(), c.fromName(), c.maxEntries(), open);
     if (found instanceof Result.Ok<DirectoryPage>(DirectoryPage page)) {
       admission.accept(
-          page, () -> directoryEntryResolver.readDirectory(found, c.replyTo(), none -> false));
+          page,
+          () -> directoryEntryResolver.readDirectory(found, c.replyTo(), c.fromName().isPresent()));
     } else if (!blockIfLocked(
         c, () -> readDirectory(namespace, c, open, admission), requestedMillis(), found)) {
       c.replyTo().tell(found);

@@ -10,6 +10,7 @@ import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.PartitionServerIncarnation;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RequestAttemptContext;
@@ -546,9 +547,35 @@ final class MetadataPartitionServer {
       crossPartitionHandler.readDirectory(
           cached,
           c,
-          (page, answer) ->
-              delegationHandler.admitListing(reader, c.inode(), page, hasWaited, retry, answer));
+          (page, answer) -> {
+            if (c.fromName().isPresent() && page.entries().isEmpty() && !page.last()) {
+              indexNames(c, page);
+            } else {
+              delegationHandler.admitListing(reader, c.inode(), page, hasWaited, retry, answer);
+            }
+          });
     }
+  }
+
+  /** The client's repeated requests drive the build, so no job has to survive a restart. */
+  private void indexNames(VolumeCommand.ReadDirectory c, DirectoryPage empty) {
+    if (!ClusterFeature.OBJECT_ACCESS.isEnabled(clusterProtocol)) {
+      c.refuse(Errno.EAGAIN, "the MRC does not know yet that all nodes can index names");
+      return;
+    }
+    change(
+        QueuedMetadataChange.<Done>growing(
+                n -> n.indexNames(c.inode()),
+                result ->
+                    c.replyTo()
+                        .tell(
+                            result instanceof Result.Failed<Done> f
+                                ? Result.failed(
+                                    f.errno(),
+                                    "cannot index a large directory for its first listing by name: "
+                                        + f.detail())
+                                : Result.ok(empty)))
+            .unordered());
   }
 
   private void open(

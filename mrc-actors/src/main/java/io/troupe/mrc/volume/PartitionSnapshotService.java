@@ -184,6 +184,9 @@ final class PartitionSnapshotService {
               new DirectoryEntryResolver(partition, new OtherPartitions(request.snapshot()));
           switch (request.read()) {
             case VolumeCommand.Lookup c -> resolver.lookup(namespace, c, found -> false);
+            case VolumeCommand.ReadDirectory c when c.fromName().isPresent() ->
+                c.refuse(
+                    Errno.EOPNOTSUPP, "only the master lists by name, and only live directories");
             case VolumeCommand.ReadDirectory c ->
                 resolver.readDirectory(
                     snapshot.readDirectory(c.inode(), c.afterCookie(), c.maxEntries()),

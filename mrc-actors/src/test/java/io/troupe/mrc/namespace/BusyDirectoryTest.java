@@ -12,6 +12,7 @@ import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -47,11 +48,12 @@ class BusyDirectoryTest {
     Set<TransactionId> open = volume.namespace().transactionsWithin(done);
     prepare(1);
 
-    assertThat(volume.namespace().readDirectory(done, 0, 100, open))
+    assertThat(volume.namespace().readDirectory(done, 0, Optional.empty(), 100, open))
         .isInstanceOfSatisfying(
             Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EBUSY));
     commit(0);
-    DirectoryPage page = volume.namespace().readDirectory(done, 0, 100, open).orThrow();
+    DirectoryPage page =
+        volume.namespace().readDirectory(done, 0, Optional.empty(), 100, open).orThrow();
 
     assertThat(page.entries()).extracting(DirectoryEntry::name).containsExactly(Name.of("f0"));
   }

@@ -46,6 +46,10 @@ final class NamespaceFixture {
     return new NamespaceReader(PARTITION, committed);
   }
 
+  int records(MetadataTableId table) {
+    return committed.table(table).size();
+  }
+
   FileTime now() {
     return new FileTime(clock, 0);
   }

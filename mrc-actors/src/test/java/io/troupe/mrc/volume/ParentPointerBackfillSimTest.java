@@ -13,6 +13,7 @@ import io.troupe.testkit.SeededSimulationRunner;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -120,7 +121,7 @@ final class ParentPointerBackfillSimTest {
       cluster
           .node(directory)
           .namespace()
-          .readDirectory(directory, 0, 100, Set.of())
+          .readDirectory(directory, 0, Optional.empty(), 100, Set.of())
           .orThrow()
           .entries()
           .forEach(e -> all.add(new Entry(directory, e.name(), e.attributes().inode())));

@@ -81,10 +81,7 @@ record RequestedAccess(AccessOperation operation, long inode, String name, Optio
       case VolumeCommand.MakeNode c -> ofCreation(c.parent(), c.name(), c.caller());
       case VolumeCommand.MakeDirectory c -> ofCreation(c.parent(), c.name(), c.caller());
       case VolumeCommand.MakeSymlink c -> ofCreation(c.parent(), c.name(), c.caller());
-      case VolumeCommand.Link c ->
-          concat(
-              of(AccessOperation.CREATE, c.newParent(), c.newName(), uid),
-              of(AccessOperation.CHANGE_ATTRIBUTES, c.inode(), uid));
+      case VolumeCommand.Link c -> ofLink(c, uid);
       case VolumeCommand.Unlink c -> of(AccessOperation.DELETE, c.parent(), c.name(), uid);
       case VolumeCommand.RemoveDirectory c -> of(AccessOperation.DELETE, c.parent(), c.name(), uid);
       case VolumeCommand.Rename c -> ofRename(c, uid);
@@ -101,6 +98,16 @@ record RequestedAccess(AccessOperation operation, long inode, String name, Optio
   /** Uses the caller, because the permission check does and the new inode will belong to it. */
   private static List<RequestedAccess> ofCreation(long parent, Name name, Caller caller) {
     return of(AccessOperation.CREATE, parent, name, OptionalInt.of(caller.uid()));
+  }
+
+  private static List<RequestedAccess> ofLink(VolumeCommand.Link c, OptionalInt uid) {
+    List<RequestedAccess> all =
+        concat(
+            of(AccessOperation.CREATE, c.newParent(), c.newName(), uid),
+            of(AccessOperation.CHANGE_ATTRIBUTES, c.inode(), uid));
+    return c.replaces().isPresent()
+        ? concat(all, of(AccessOperation.DELETE, c.newParent(), c.newName(), uid))
+        : all;
   }
 
   private static List<RequestedAccess> ofRename(VolumeCommand.Rename c, OptionalInt uid) {

@@ -15,6 +15,7 @@ import io.troupe.actors.access.WriteBackAuthorizationContext;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
@@ -351,6 +352,11 @@ final class RequestAuthorizerTest {
                     new VolumeCommand.Rename(
                         2, NAME, 2, Name.of("other"), RenameMode.REPLACE, nobody()))))
         .isEqualTo("EPERM");
+    VolumeCommand.Link replacing =
+        new VolumeCommand.Link(3, 2, NAME, nobody(), Optional.of(ExpectedInode.ANY));
+    assertThat(outcome(change(1002, replacing))).isEqualTo("EPERM");
+    assertThat(change(1001, replacing).orThrow().attempt().sightings())
+        .containsExactly(new DentryPrecondition(2, NAME, 3));
     RequestAttemptContext passed =
         change(1001, new VolumeCommand.Unlink(2, NAME, nobody())).orThrow().attempt();
     assertThat(passed.sightings()).containsExactly(new DentryPrecondition(2, NAME, 3));

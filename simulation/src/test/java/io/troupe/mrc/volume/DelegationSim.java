@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -268,7 +269,7 @@ final class DelegationSim implements SimMrc.Cluster {
     Name name = Name.of("link" + ++values);
     return mount
         .prepare(List.of(name, Name.of("file")))
-        .thenCompose(seen -> mount.changes.link(file, ROOT, name))
+        .thenCompose(seen -> mount.changes.link(file, ROOT, name, Optional.empty()))
         .thenCompose(linked -> mount.changes.unlink(ROOT, name, () -> {}));
   }
 
