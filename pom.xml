@@ -33,6 +33,7 @@
     <module>simulation</module>
     <module>fuse-bridge</module>
     <module>backup</module>
+    <module>s3</module>
     <module>node</module>
     <module>system-tests</module>
     <module>bench</module>
@@ -64,6 +65,7 @@
     <mvstore.version>2.4.240</mvstore.version>
     <aircompressor.version>3.7</aircompressor.version>
     <awssdk.version>2.59.7</awssdk.version>
+    <jetty.version>12.1.15</jetty.version>
 
     <junit.version>5.14.1</junit.version>
     <assertj.version>3.27.6</assertj.version>
@@ -207,6 +209,11 @@
         <groupId>org.agrona</groupId>
         <artifactId>agrona</artifactId>
         <version>${agrona.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-server</artifactId>
+        <version>${jetty.version}</version>
       </dependency>
       <dependency>
         <groupId>com.esotericsoftware.kryo</groupId>
@@ -436,6 +443,11 @@
       <dependency>
         <groupId>io.troupe</groupId>
         <artifactId>troupe-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.troupe</groupId>
+        <artifactId>troupe-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

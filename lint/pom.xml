@@ -106,6 +106,10 @@
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.eclipse.jetty</groupId>
+      <artifactId>jetty-server</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
@@ -162,6 +166,8 @@
                 <root>${project.basedir}/../fuse-bridge/src/test/java</root>
                 <root>${project.basedir}/../backup/src/main/java</root>
                 <root>${project.basedir}/../backup/src/test/java</root>
+                <root>${project.basedir}/../s3/src/main/java</root>
+                <root>${project.basedir}/../s3/src/test/java</root>
                 <root>${project.basedir}/../node/src/main/java</root>
                 <root>${project.basedir}/../node/src/test/java</root>
                 <root>${project.basedir}/../system-tests/src/test/java</root>

@@ -35,6 +35,10 @@
       <artifactId>troupe-backup</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.troupe</groupId>
+      <artifactId>troupe-s3</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
@@ -124,6 +128,13 @@
                     <exclude>aircompressor/*/libbz2.*</exclude>
                     <exclude>aircompressor/*/libdeflate.*</exclude>
                     <exclude>aircompressor/*/libsnappy.*</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- Unused, and they would add the module java.desktop to the packages. -->
+                  <artifact>org.eclipse.jetty:jetty-util</artifact>
+                  <excludes>
+                    <exclude>org/eclipse/jetty/util/preventers/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -41,6 +41,7 @@ final class ArchitectureTest {
     "gateway",
     "fuse",
     "backup",
+    "s3",
     "node"
   };
 
@@ -85,6 +86,7 @@ final class ArchitectureTest {
 
   @ArchTest static final ArchRule FUSE = uses("fuse", "actors", "gateway");
   @ArchTest static final ArchRule BACKUP = uses("backup", "actors", "gateway");
+  @ArchTest static final ArchRule S3 = uses("s3", "actors", "gateway");
 
   @ArchTest
   static final ArchRule PACKAGES_HAVE_NO_CYCLES =

@@ -41,6 +41,7 @@ public enum TestPrerequisite {
           Stream.of("cryptography", "zstandard")
               .allMatch(
                   module -> Files.isDirectory(Path.of("/usr/lib/python3/dist-packages", module)))),
+  RCLONE("rclone", () -> isInstalled("rclone")),
   SAMBA("samba samba-vfs-modules smbclient", () -> isInstalled("smbd") && isInstalled("smbclient")),
   SEAWEEDFS("", () -> isInstalled("weed")),
   SLAPD(

@@ -24,6 +24,10 @@ final class HelpExamples {
       troupe session list home --lock-details
       troupe session evict home 5f3a9c0e71b2d846
       troupe share smb /mnt/home --name home
+      troupe s3 key create alice --volume home:/data --user alice
+      troupe s3 key list
+      troupe s3 key revoke alice
+      troupe s3 serve --listen 0.0.0.0:9000 --certificate s3.pem --node head
       troupe watch /mnt/home/inbox
       troupe info /mnt/home/disk.img
       troupe check home /physics

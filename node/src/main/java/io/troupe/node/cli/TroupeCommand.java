@@ -21,6 +21,7 @@ import io.troupe.node.cli.process.DoctorCommand;
 import io.troupe.node.cli.process.MountCommand;
 import io.troupe.node.cli.process.RemountCommand;
 import io.troupe.node.cli.process.RunNodeCommand;
+import io.troupe.node.cli.process.S3Command;
 import io.troupe.node.cli.process.SingleNodeUpCommand;
 import io.troupe.node.cli.process.TokenFileArgumentExpander;
 import io.troupe.node.cli.process.UnmountCommand;
@@ -77,6 +78,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       UnmountCommand.class,
       RemountCommand.class,
       ShareCommand.class,
+      S3Command.class,
       WatchDirectoryCommand.class,
       BackupCommand.class,
       FileInfoCommand.class,

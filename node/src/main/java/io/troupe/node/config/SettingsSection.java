@@ -11,6 +11,7 @@ import io.troupe.lease.LeaseSettings;
 import io.troupe.mrc.volume.MrcSettings;
 import io.troupe.node.login.LoginSettings;
 import io.troupe.osd.replica.OsdSettings;
+import io.troupe.s3.S3GatewaySettings;
 import io.troupe.sharding.DirServiceReplicaCount;
 import io.troupe.sharding.directory.DirServiceSettings;
 import io.troupe.transport.ObjectStreamSettings;
@@ -38,7 +39,8 @@ public enum SettingsSection {
   CONTENT("troupe.osd"),
   STREAMS("troupe.stream"),
   CLIENT("troupe.gateway"),
-  MOUNT("troupe.fuse");
+  MOUNT("troupe.fuse"),
+  S3(S3GatewaySettings.SECTION);
 
   private static final Logger LOG = LoggerFactory.getLogger(SettingsSection.class);
   private static final int MAX_PORT = 65_535;
@@ -70,6 +72,7 @@ public enum SettingsSection {
       case STREAMS -> ObjectStreamSettings.of(c.getConfig(section));
       case CLIENT ->
           List.of(GatewaySettings.of(c.getConfig(section)), NodeLabels.site(c, section + ".site"));
+      case S3 -> S3GatewaySettings.of(c.getConfig(section));
       case MOUNT -> FuseSettings.parse(c.getConfig(section), "any");
     };
   }

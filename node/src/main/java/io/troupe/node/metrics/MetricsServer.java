@@ -26,6 +26,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -55,7 +56,19 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<Map<Integer, CodingStatus>> coding,
       CacheCounters cache) {}
 
-  private MetricsServer(InetSocketAddress address, Sources sources) throws IOException {
+  private MetricsServer(InetSocketAddress address, Optional<Sources> sources) throws IOException {
+    sources.ifPresent(this::register);
+    JvmMetrics.builder().register(registry);
+    this.warnings = LogWarningCounter.attach(registry);
+    this.server =
+        HTTPServer.builder()
+            .inetAddress(address.getAddress())
+            .port(address.getPort())
+            .registry(registry)
+            .buildAndStart();
+  }
+
+  private void register(Sources sources) {
     node(sources);
     cluster(sources.cluster());
     missingReplicas(sources);
@@ -79,14 +92,6 @@ public final class MetricsServer implements AutoCloseable {
     clients(sources.activity());
     registry.register(new QuotaMetricsCollector(sources.quotas()));
     registry.register(new SnapshotMetricsCollector(sources.snapshots(), InstantSource.system()));
-    JvmMetrics.builder().register(registry);
-    this.warnings = LogWarningCounter.attach(registry);
-    this.server =
-        HTTPServer.builder()
-            .inetAddress(address.getAddress())
-            .port(address.getPort())
-            .registry(registry)
-            .buildAndStart();
   }
 
   /**
@@ -96,6 +101,15 @@ public final class MetricsServer implements AutoCloseable {
    * @throws ConfigurationException if the address is invalid or cannot be bound
    */
   public static MetricsServer serve(String address, Sources sources) {
+    return serve(address, Optional.of(sources));
+  }
+
+  /** Like {@link #serve(String, Sources)}, for a process that is no node. */
+  public static MetricsServer serve(String address) {
+    return serve(address, Optional.empty());
+  }
+
+  private static MetricsServer serve(String address, Optional<Sources> sources) {
     int colon = address.lastIndexOf(':');
     try {
       InetSocketAddress socket =
@@ -114,6 +128,11 @@ public final class MetricsServer implements AutoCloseable {
           "cannot serve metrics at %s (troupe.node.metrics): %s".formatted(address, e.getMessage()),
           e);
     }
+  }
+
+  /** Returns the registry, for the metrics of components that start later. */
+  public PrometheusRegistry registry() {
+    return registry;
   }
 
   public int port() {

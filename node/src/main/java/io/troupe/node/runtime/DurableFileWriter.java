@@ -38,7 +38,7 @@ public final class DurableFileWriter {
   }
 
   /** Creates a directory durably. Its parent must exist. */
-  static void makeDirectory(Path directory) throws IOException {
+  public static void makeDirectory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       requireNoBrokenLink(directory);
       Files.createDirectory(directory, DataDirectoryPermissions.DIRECTORY);

@@ -26,4 +26,18 @@ public record NodeOptions(
       throw new IllegalArgumentException("a node needs at least one role");
     }
   }
+
+  /** Returns the data directory of a user who names none. */
+  public static Path defaultData() {
+    String xdg = Optional.ofNullable(System.getenv("XDG_DATA_HOME")).orElse("");
+    return xdg.isEmpty()
+        ? Path.of(System.getProperty("user.home"), ".local", "share", "troupe")
+        : Path.of(xdg, "troupe");
+  }
+
+  /** Returns the directory of the S3 keys. */
+  public static Path s3Keys(Config config, Path data) {
+    String configured = config.getString("troupe.s3.keys");
+    return configured.isEmpty() ? data.resolve("s3-keys") : Path.of(configured);
+  }
 }

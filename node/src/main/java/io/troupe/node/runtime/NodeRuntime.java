@@ -1,6 +1,7 @@
 package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.troupe.actors.directory.DirServiceCommand;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ReplicaSet;
@@ -25,6 +26,8 @@ import io.troupe.node.metrics.QuotaMetricsFetcher;
 import io.troupe.osd.OsdRole;
 import io.troupe.osd.cache.CacheCounters;
 import io.troupe.osd.store.BackgroundDataScrubber;
+import io.troupe.s3.S3Gateway;
+import io.troupe.s3.auth.AccessKeyDirectory;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.NodeAddresses;
@@ -93,6 +96,7 @@ public final class NodeRuntime implements AutoCloseable {
   private final CompletableFuture<Optional<String>> ended;
   private final MountBufferFiles bufferFiles;
   private Optional<MetricsServer> metrics = Optional.empty();
+  private Optional<S3Gateway> s3 = Optional.empty();
 
   NodeRuntime(
       DataDirectory data,
@@ -318,6 +322,18 @@ public final class NodeRuntime implements AutoCloseable {
                 });
   }
 
+  /** Serves S3 until the node stops, and returns the endpoint. */
+  public String serveS3() throws IOException {
+    S3Gateway gateway =
+        S3Gateway.start(
+            address(),
+            new AccessKeyDirectory(NodeOptions.s3Keys(options.config(), options.data())),
+            options.config(),
+            metrics.map(MetricsServer::registry).orElseGet(PrometheusRegistry::new));
+    s3 = Optional.of(gateway);
+    return gateway.endpoint();
+  }
+
   /** After {@link #close}, describes the first mount whose changes could not be flushed. */
   public Optional<String> flushFailure() {
     return flushFailure;
@@ -355,6 +371,7 @@ public final class NodeRuntime implements AutoCloseable {
   public void close() {
     ended.complete(Optional.empty());
     metrics.ifPresent(MetricsServer::close);
+    s3.ifPresent(S3Gateway::close);
     while (!mounts.isEmpty()) {
       FuseMount mount = mounts.pop();
       try {

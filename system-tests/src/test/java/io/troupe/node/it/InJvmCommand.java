@@ -121,7 +121,7 @@ final class InJvmCommand extends Process {
 
   static boolean canRun(List<String> args) {
     return !TestSizeSelector.isFull()
-        && SUBCOMMANDS.contains(args.getFirst())
+        && (SUBCOMMANDS.contains(args.getFirst()) || String.join(" ", args).startsWith("s3 key "))
         && !args.contains("--follow");
   }
 

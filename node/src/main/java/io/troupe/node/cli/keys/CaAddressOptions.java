@@ -28,14 +28,21 @@ final class CaAddressOptions {
               + " DATA is that node's data directory")
   private String node = "127.0.0.1:2551";
 
+  String node() {
+    return node;
+  }
+
+  List<String> request(CommonOptions common, String... fields) throws IOException {
+    return request(node, common.load(ConfigFactory.empty()), fields);
+  }
+
   /**
    * Sends a request and returns the fields of a successful reply. Throws with the reason if the
    * request is refused.
    */
-  List<String> request(CommonOptions common, String... fields) throws IOException {
+  static List<String> request(String node, Config settings, String... fields) throws IOException {
     String address = NodeAddresses.hostPort(node);
-    Config config =
-        LocalNodeKeyLocator.withLocalKey(common.load(ConfigFactory.empty()), List.of(address));
+    Config config = LocalNodeKeyLocator.withLocalKey(settings, List.of(address));
     String caAddress = config.getString(LocalNodeKeyLocator.CA_ADDRESS_KEY);
     if (caAddress.isEmpty()) {
       throw new CommandFailedException(
@@ -51,8 +58,12 @@ final class CaAddressOptions {
 
   /** Connects to the cluster of the selected node. */
   CliConnection connect(CommonOptions common) {
+    return connect(node, common.load(ConfigFactory.empty()));
+  }
+
+  static CliConnection connect(String node, Config settings) {
     ClusterAddressOptions cluster = new ClusterAddressOptions();
     cluster.node = node;
-    return CliConnection.connect(cluster, common.load(ConfigFactory.empty()));
+    return CliConnection.connect(cluster, settings);
   }
 }

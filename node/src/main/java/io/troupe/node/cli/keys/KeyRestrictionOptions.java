@@ -120,7 +120,7 @@ final class KeyRestrictionOptions {
     return Optional.of(new ClientKeyPermissions.Users(uids, groups == null ? uids : groups));
   }
 
-  private static ClientKeyPermissions.Place place(CliConnection troupe, VolumePath named)
+  static ClientKeyPermissions.Place place(CliConnection troupe, VolumePath named)
       throws InterruptedException {
     try (TroupeVolume opened = named.open(troupe)) {
       long root = named.directory(troupe, opened);

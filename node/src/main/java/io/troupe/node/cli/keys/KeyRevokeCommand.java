@@ -16,6 +16,9 @@ import picocli.CommandLine.ParentCommand;
     description = "Revoke the key of a client or node, and close its connections.",
     mixinStandardHelpOptions = true)
 public sealed class KeyRevokeCommand implements Callable<Integer> {
+  static final String NOT_ALL_ANSWERED =
+      "Not all nodes have answered: the others learn of the revocation when they reconnect to the cluster";
+
   @ParentCommand private @Nullable KeyManagementCommand parent;
   @Mixin private final CaAddressOptions caOptions = new CaAddressOptions();
 
@@ -28,9 +31,7 @@ public sealed class KeyRevokeCommand implements Callable<Integer> {
         caOptions.request(KeyManagementCommand.of(parent), CaRequestHandler.REVOKE, name);
     System.out.printf("The key of %s is %s%n", name, outcome());
     if (!Boolean.parseBoolean(reply.get(0))) {
-      System.out.println(
-          "Not all nodes have answered: the others learn of the revocation when they"
-              + " reconnect to the cluster");
+      System.out.println(NOT_ALL_ANSWERED);
     }
     if (Boolean.parseBoolean(reply.get(1))) {
       System.out.println(

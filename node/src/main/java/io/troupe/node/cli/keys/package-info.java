@@ -1,6 +1,6 @@
 /**
- * The subcommands that issue, list and revoke keys: {@code client}, {@code invite}, {@code key} and
- * {@code login}.
+ * The subcommands that issue, list and revoke keys: {@code client}, {@code invite}, {@code key},
+ * {@code login} and {@code s3 key}.
  */
 @NullMarked
 package io.troupe.node.cli.keys;

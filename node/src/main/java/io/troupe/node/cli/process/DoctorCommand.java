@@ -16,6 +16,7 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.connection.TroupeMountTable;
 import io.troupe.node.cli.share.SambaConfigurationCheck;
 import io.troupe.node.cli.share.SambaProblem;
+import io.troupe.node.runtime.NodeOptions;
 import io.troupe.sharding.NodeAddresses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,8 +83,8 @@ public final class DoctorCommand implements Callable<Integer> {
     prerequisiteChecks.port(port == null ? config.getInt("troupe.node.port") : port);
     if (data != null) {
       prerequisiteChecks.data(data);
-    } else if (Files.isDirectory(SingleNodeUpCommand.defaultData())) {
-      prerequisiteChecks.data(SingleNodeUpCommand.defaultData());
+    } else if (Files.isDirectory(NodeOptions.defaultData())) {
+      prerequisiteChecks.data(NodeOptions.defaultData());
     }
     for (String seed : seeds) {
       prerequisiteChecks.node(NodeAddresses.hostPort(seed));

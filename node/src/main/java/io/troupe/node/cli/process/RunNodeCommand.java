@@ -6,10 +6,12 @@ import io.troupe.fuse.FuseMount;
 import io.troupe.node.cli.cluster.NodeReplaceCommand;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.cli.output.CommandFailedException;
+import io.troupe.node.config.SettingsSection;
 import io.troupe.node.keys.JoinToken;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.OptimizingCompilerDelay;
 import io.troupe.node.runtime.StoredClusterJoinInfo;
+import io.troupe.s3.S3GatewaySettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,6 +101,13 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       description = "also mount a volume; repeatable; requires role gateway")
   private List<VolumeMountArgument> mounts = List.of();
 
+  @Option(
+      names = "--s3",
+      paramLabel = "HOST:PORT",
+      description =
+          "also serve S3 on this address, with the keys in DATA/s3-keys; requires role gateway")
+  private @Nullable String s3;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     Optional<JoinToken> token = Optional.empty();
@@ -116,7 +125,13 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
     if (!mounts.isEmpty() && !roles.contains(Role.GATEWAY)) {
       throw new CommandFailedException("--mount requires role gateway");
     }
+    if (s3 != null && !roles.contains(Role.GATEWAY)) {
+      throw new CommandFailedException("--s3 requires role gateway");
+    }
     Map<String, Object> overrides = new HashMap<>();
+    if (s3 != null) {
+      overrides.put(S3GatewaySettings.LISTEN, s3);
+    }
     if (host != null) {
       overrides.put("troupe.node.host", host);
     }
@@ -126,7 +141,7 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
     NodeOptions options =
         new NodeOptions(
             EnumSet.copyOf(roles),
-            data == null ? SingleNodeUpCommand.defaultData() : data,
+            data == null ? NodeOptions.defaultData() : data,
             Stream.concat(seeds.stream(), token.stream().map(JoinToken::seed)).distinct().toList(),
             common().load(ConfigFactory.parseMap(overrides, "the command line")),
             token);
@@ -138,8 +153,12 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
       // After an outage a node waits for its peers indefinitely, which must not block the boot.
       var unused = systemd.notifyReadyAfter(Duration.ofMinutes(1));
     }
-    List<ForegroundNode.StartAction> mounting = new ArrayList<>();
-    mounts.forEach(m -> mounting.add(node -> m.mountOn(node, consistency.value())));
+    List<ForegroundNode.StartAction> serving = new ArrayList<>();
+    mounts.forEach(m -> serving.add(node -> m.mountOn(node, consistency.value())));
+    if (s3 != null) {
+      SettingsSection.S3.check(options.config());
+      serving.add(node -> System.out.printf("S3 is served on %s%n", node.serveS3()));
+    }
     ForegroundNode.StartAction announcing =
         node -> {
           System.out.printf(
@@ -152,13 +171,13 @@ public final class RunNodeCommand implements Callable<Integer>, CommonOptions.Pr
           OptimizingCompilerDelay.processStarted();
           CatchUpProgressPrinter.start(node);
         };
-    ForegroundNode.run(options, List.of(mounting, List.of(announcing)));
+    ForegroundNode.run(options, List.of(serving, List.of(announcing)));
     return 0;
   }
 
   /** Takes the defaults of a deleted token file from the data directory. */
   private void restartWithout(String tokenFile) throws IOException {
-    data = data == null ? SingleNodeUpCommand.defaultData() : data;
+    data = data == null ? NodeOptions.defaultData() : data;
     StoredClusterJoinInfo joined =
         StoredClusterJoinInfo.read(data)
             .orElseThrow(

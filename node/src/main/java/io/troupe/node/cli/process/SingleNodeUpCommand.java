@@ -1,6 +1,5 @@
 package io.troupe.node.cli.process;
 
-import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
@@ -8,9 +7,11 @@ import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.config.SettingsSection;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.OptimizingCompilerDelay;
+import io.troupe.s3.S3GatewaySettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,26 +55,42 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
           "port to listen on, 0 for any free port (default: 2551, or troupe.node.port if set)")
   private @Nullable Integer port;
 
+  @Option(
+      names = "--s3",
+      paramLabel = "HOST:PORT",
+      arity = "0..1",
+      description =
+          "also serve the volume by S3, and print a profile for the AWS CLI; without an address, on"
+              + " 127.0.0.1:9000, or troupe.s3.listen if set")
+  private @Nullable String s3;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Config overrides =
-        port != null
-            ? ConfigFactory.parseMap(Map.of("troupe.node.port", port))
-            : ConfigFactory.empty();
+    Map<String, Object> overrides = new HashMap<>();
+    if (port != null) {
+      overrides.put("troupe.node.port", port);
+    }
+    if (s3 != null && !s3.isEmpty()) {
+      overrides.put(S3GatewaySettings.LISTEN, s3);
+    }
     NodeOptions options =
         new NodeOptions(
             EnumSet.allOf(Role.class),
-            data == null ? defaultData() : data,
+            data == null ? NodeOptions.defaultData() : data,
             List.of(),
-            CommonOptions.of(parent).load(overrides),
+            CommonOptions.of(parent).load(ConfigFactory.parseMap(overrides, "the command line")),
             Optional.empty());
     SettingsSection.MOUNT.check(options.config());
+    if (s3 != null) {
+      SettingsSection.S3.check(options.config());
+    }
     FuseMount.check(mount);
     ForegroundNode.run(
         options,
         List.of(
             List.of(node -> node.makeVolumeIfMissing(volume)),
             List.of(
+                s3 == null ? _ -> {} : new QuickStartS3(options, volume),
                 node -> new VolumeMountArgument(volume, mount).mountOn(node, consistency.value())),
             List.of(
                 node -> {
@@ -86,12 +103,5 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
                   OptimizingCompilerDelay.processStarted();
                 })));
     return 0;
-  }
-
-  static Path defaultData() {
-    String xdg = Optional.ofNullable(System.getenv("XDG_DATA_HOME")).orElse("");
-    return xdg.isEmpty()
-        ? Path.of(System.getProperty("user.home"), ".local", "share", "troupe")
-        : Path.of(xdg, "troupe");
   }
 }

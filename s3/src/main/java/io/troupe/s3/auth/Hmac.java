@@ -1,0 +1,36 @@
+package io.troupe.s3.auth;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.troupe.s3.protocol.S3Error;
+import io.troupe.s3.protocol.S3Exception;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/** The message authentication codes of both signature versions. */
+final class Hmac {
+  private Hmac() {}
+
+  /** Signs a string with one character for each byte. */
+  static byte[] of(String algorithm, byte[] key, String bytes) {
+    try {
+      Mac mac = Mac.getInstance(algorithm);
+      mac.init(new SecretKeySpec(key, algorithm));
+      return mac.doFinal(bytes.getBytes(ISO_8859_1));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK lacks " + algorithm, e);
+    }
+  }
+
+  /** Compares in constant time. */
+  static boolean areEqual(String computed, String claimed) {
+    return MessageDigest.isEqual(computed.getBytes(UTF_8), claimed.getBytes(UTF_8));
+  }
+
+  static S3Exception mismatch() {
+    return S3Error.SIGNATURE_DOES_NOT_MATCH.because("the signature is wrong; check the secret key");
+  }
+}
