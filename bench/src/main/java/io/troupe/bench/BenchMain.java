@@ -14,6 +14,7 @@ import io.troupe.bench.metadatareplication.MetadataReplicationBench;
 import io.troupe.bench.mount.FileCountScalingBench;
 import io.troupe.bench.mount.MountBench;
 import io.troupe.bench.objects.ObjectStoreBench;
+import io.troupe.bench.s3.S3Bench;
 import io.troupe.bench.scale.ScaleBench;
 import io.troupe.bench.smb.SmbConformanceBench;
 import io.troupe.bench.snapshots.SnapshotBench;
@@ -56,6 +57,7 @@ import picocli.CommandLine.Command;
       AgeBench.class,
       ColdStartBench.class,
       SmbConformanceBench.class,
+      S3Bench.class,
       FaultInjectionBench.class
     })
 public final class BenchMain implements Runnable {

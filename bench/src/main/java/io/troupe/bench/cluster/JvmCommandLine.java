@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * Builds the command line of a {@code troupe} process, with the JVM flags and the startup caches
  * that {@code bin/troupe} uses.
  */
-final class JvmCommandLine {
+public final class JvmCommandLine {
   private static final List<String> JVM =
       List.of(
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
@@ -56,7 +56,7 @@ final class JvmCommandLine {
   private JvmCommandLine() {}
 
   /** The command line up to, but without, the subcommand. */
-  static List<String> build(String subcommand, boolean isShortLived) {
+  public static List<String> build(String subcommand, boolean isShortLived) {
     List<String> words =
         build(subcommand, System.getProperty(JAR_PROPERTY, System.getProperty("java.class.path")));
     if (isShortLived) {

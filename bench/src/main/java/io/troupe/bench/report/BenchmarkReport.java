@@ -34,6 +34,13 @@ public record BenchmarkReport(String title, int rounds, List<String> systems, Li
     }
   }
 
+  /** Returns a system's ratio to the baseline for each row. */
+  public Map<String, Double> ratios(int system) {
+    Map<String, Double> ratios = new LinkedHashMap<>();
+    rows.forEach(row -> ratios.put(row.name(), row.ratio(system)));
+    return ratios;
+  }
+
   /** Formats the results as an aligned table. */
   public String table() {
     List<List<String>> lines = new ArrayList<>();
