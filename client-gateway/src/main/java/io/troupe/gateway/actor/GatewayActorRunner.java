@@ -1,5 +1,6 @@
 package io.troupe.gateway.actor;
 
+import io.troupe.sharding.link.SendBatch;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -82,7 +83,7 @@ public final class GatewayActorRunner {
     boolean isNested = isRunning;
     isRunning = true;
     try {
-      messages.run();
+      SendBatch.run(messages);
     } finally {
       isRunning = isNested;
       if (!isNested && depth < MAX_DEPTH) {

@@ -8,6 +8,8 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -27,12 +29,20 @@ final class ConnectionWriter implements AutoCloseable {
 
   static final int MAX_QUEUED_BYTES = 8 << 20;
 
+  /** One TLS record. */
+  private static final int MAX_BATCH_BYTES = 16 << 10;
+
   private final SocketChannel channel;
   private final ByteStreamTransport byteStreamTransport;
   private final Executor blocking;
   private final Runnable onClosed;
   private final ArrayDeque<ByteBuffer> queue = new ArrayDeque<>();
   private long queuedBytes;
+
+  /** Messages that wait for the end of a {@link SendBatch}. Its lock precedes that of the wire. */
+  private final List<ByteBuffer> batched = new ArrayList<>();
+
+  private int batchedBytes;
 
   /**
    * Creates a writer. The channel must be non-blocking for any write after the handshake.
@@ -60,21 +70,60 @@ final class ConnectionWriter implements AutoCloseable {
   /**
    * Sends a message, in order.
    *
+   * @param mayBatch whether it may wait for the end of the current thread's {@link SendBatch}
    * @return false if it was not sent, because the connection is closed or its queue is full
    */
-  boolean send(ByteBuffer frame) {
+  boolean send(ByteBuffer frame, boolean mayBatch) {
     if (!hasCapacity(frame.remaining())) {
       return false;
     }
+    int bytes = frame.remaining();
+    while (!tryAppend(frame)) {
+      if (!flush()) {
+        return false;
+      }
+    }
+    return (mayBatch && bytes < MAX_BATCH_BYTES && SendBatch.tryAdd(this)) || flush();
+  }
+
+  private boolean tryAppend(ByteBuffer frame) {
+    synchronized (batched) {
+      boolean fits = batched.isEmpty() || batchedBytes + frame.remaining() <= MAX_BATCH_BYTES;
+      if (fits) {
+        batched.add(frame);
+        batchedBytes += frame.remaining();
+      }
+      return fits;
+    }
+  }
+
+  /** Sends the batched messages of all threads; returns false if the connection has failed. */
+  boolean flush() {
     try {
-      byteStreamTransport.send(
-          frame); // outside this monitor, which is acquired after the wire's lock
+      synchronized (batched) {
+        if (!batched.isEmpty()) {
+          // Outside this writer's monitor, which is acquired after the wire's lock.
+          byteStreamTransport.send(takeBatched());
+        }
+      }
       return true;
     } catch (IOException | RejectedExecutionException e) { // the latter if the owner is closing
       LOG.debug("event=link-broken", e);
       close();
       return false;
     }
+  }
+
+  private ByteBuffer takeBatched() {
+    ByteBuffer joined = batched.getFirst();
+    if (batched.size() > 1) {
+      joined = ByteBuffer.allocate(batchedBytes);
+      batched.forEach(joined::put);
+      joined.flip();
+    }
+    batched.clear();
+    batchedBytes = 0;
+    return joined;
   }
 
   private synchronized boolean hasCapacity(int bytes) {

@@ -224,7 +224,8 @@ public final class FramedConnection implements AutoCloseable {
       LOG.error("event=message-too-long bytes={} limit={}", frame.remaining(), maxMessageBytes);
       return false;
     }
-    return writer.send(frame);
+    // A log message must leave before its sender syncs, and a greeting before it waits.
+    return writer.send(frame, greeted && (end == End.CLIENT || end == End.SERVER));
   }
 
   private void run(GreetingHandler handler, Runnable onClosed) {
@@ -271,7 +272,12 @@ public final class FramedConnection implements AutoCloseable {
       messages.forEach(receiver);
       return;
     }
-    CallerRunsThread.runInlineIfPossible(() -> messages.forEach(receiver));
+    Runnable deliver = () -> CallerRunsThread.runInlineIfPossible(() -> messages.forEach(receiver));
+    if (end == End.SERVER && messages.size() > 1) {
+      SendBatch.runFor(writer, deliver);
+    } else {
+      deliver.run();
+    }
     long now = System.nanoTime();
     if (now - startNanos > SLOW_NANOS && end != End.PEER_RECEIVER) {
       if (startNanos - repeatWindowEndsAt < 0) {
