@@ -3,6 +3,8 @@ package io.troupe.transport;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import java.lang.foreign.MemorySegment;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Through the two pollers, a request and its reply would each cost two wake-ups, copies and
  * checksums. The window, the queue and the deadlines apply as on a stream.
  *
+ * <p>The server checks the requests of an untrusted client, such as an S3 key, as it does on a
+ * stream.
+ *
  * <p>The server gets a copy of written data, since it may still hold the data after the request has
  * timed out. Read data is copied only if the request is still in flight.
  *
@@ -32,6 +37,8 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
   private final ObjectStreamServer server;
   private final ObjectStreamSettings serverSettings;
   private final OsdFlowControlWindow window;
+  private final TlsContext clientTls;
+  private final Optional<CertificateSubject> untrustedClient;
 
   /** A random id, from the same space as connection ids. */
   private final long id = ThreadLocalRandom.current().nextLong();
@@ -48,6 +55,8 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     this.osd = osd;
     this.server = server;
     this.serverSettings = server.settings();
+    this.clientTls = settings.tlsContext();
+    this.untrustedClient = clientTls.untrustedSubject();
     this.window = new OsdFlowControlWindow(0, settings, tickedNanos);
     window.open(this, serverSettings.windowBytes(), serverSettings.windowRequests(), tickedNanos);
   }
@@ -102,19 +111,15 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     if (!server.isRunning()) {
       return SendResult.GONE;
     }
+    if (untrustedClient.filter(serverSettings.tlsContext()::isRevoked).isPresent()) {
+      return refuse(correlation, Errno.EACCES, "the key of this client is revoked");
+    }
     ObjectStreamServerProtocol streamServerProtocol = server.protocol();
     Optional<PooledNativeBuffer> buffer =
         streamServerProtocol.memory().take(id, (int) p.payload().byteSize(), System.nanoTime());
     if (buffer.isEmpty()) {
       // As on a stream, the caller retries shortly.
-      window
-          .finish(correlation, System.nanoTime())
-          .ifPresent(
-              busy ->
-                  window.complete(
-                      busy,
-                      Result.failed(Errno.EBUSY, "the OSD has no free buffer for the request")));
-      return SendResult.DONE;
+      return refuse(correlation, Errno.EBUSY, "the OSD has no free buffer for the request");
     }
     PooledNativeBuffer payload = buffer.get();
     try {
@@ -133,6 +138,13 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
             new LocalReplySink(correlation));
     admitted.add(request);
     streamServerProtocol.dispatch(request);
+    return SendResult.DONE;
+  }
+
+  private SendResult refuse(long correlation, Errno errno, String detail) {
+    window
+        .finish(correlation, System.nanoTime())
+        .ifPresent(refused -> window.complete(refused, Result.failed(errno, detail)));
     return SendResult.DONE;
   }
 
@@ -164,6 +176,11 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
     private Optional<PendingClientObjectRequest> take(InFlightOsdRequest request) {
       admitted.remove(request);
       return window.finish(correlation, System.nanoTime());
+    }
+
+    @Override
+    public Optional<CertificateSubject> untrustedClient() {
+      return untrustedClient;
     }
 
     @Override
@@ -214,6 +231,9 @@ final class InProcessOsdLink implements OsdLink, FrameSink {
       }
       if (window.isLost(now)) {
         endReason = "the OSD at " + osd.udp() + " has stopped accepting requests";
+      } else if (untrustedClient.isPresent()
+          && !untrustedClient.equals(clientTls.untrustedSubject())) {
+        endReason = "the key of this client was replaced";
       }
     }
     return 0;

@@ -80,11 +80,14 @@ public final class TlsContext extends Setup {
     revoked.add(certificateSubject.id());
   }
 
+  public boolean isRevoked(CertificateSubject certificateSubject) {
+    return revoked.contains(certificateSubject.id());
+  }
+
   /** Creates the trust manager for one connection. */
   public PeerTrustManager newTrustManager() {
     List<X509Certificate> authorities = key.map(TlsCredentials::authorities).orElse(List.of());
-    return new PeerTrustManager(
-        chain -> authorities, certificateSubject -> revoked.contains(certificateSubject.id()));
+    return new PeerTrustManager(chain -> authorities, this::isRevoked);
   }
 
   /**
@@ -140,8 +143,13 @@ public final class TlsContext extends Setup {
 
   /** Returns this process's grant, if it is an untrusted client. */
   public Optional<ClientKeyPermissions> grant() {
+    return untrustedSubject().flatMap(CertificateSubject::grant);
+  }
+
+  /** Returns the subject that this process presents, if it is an untrusted client. */
+  public Optional<CertificateSubject> untrustedSubject() {
     return mode.connectsWithTls()
-        ? key.flatMap(TlsCredentials::subject).flatMap(CertificateSubject::grant)
+        ? key.flatMap(TlsCredentials::subject).filter(subject -> subject.grant().isPresent())
         : Optional.empty();
   }
 

@@ -135,11 +135,7 @@ public final class TroupeClient implements AutoCloseable {
     this.sessions = remote.map(o -> new SessionHeartbeatSender(system, o.links()));
     this.cluster = cluster;
     this.reportInterval = settings.reportInterval();
-    // A link within the process bypasses the OSD's checks, and so takes no capabilities.
-    this.streams =
-        cluster.isLimited()
-            ? ObjectStreamClient.start(ObjectStreamSettings.of(system))
-            : ObjectStreamClient.startWithInProcessLinks(ObjectStreamSettings.of(system));
+    this.streams = ObjectStreamClient.startWithInProcessLinks(ObjectStreamSettings.of(system));
     this.clock = remote.map(o -> o.links().clock()).orElseGet(SuspendExcludingClock::start);
     this.admin = new TroupeAdmin(cluster, config, clock, () -> {});
     Timer timer = Timer.of(system, clock);
