@@ -833,7 +833,8 @@ public sealed interface VolumeCommand {
    *     mark is obsolete; 0 in other reports
    * @param gaplessFrom the client has written every byte from this offset up to the size. Empty if
    *     the file may have holes anywhere: before a hole is punched, and from a client or in a
-   *     cluster older than {@link io.troupe.actors.directory.ProtocolVersions#SAFE_WRITE_BACK}
+   *     cluster older than {@link io.troupe.actors.directory.ProtocolVersions#SAFE_WRITE_BACK}. See
+   *     also {@link #NO_GAPS}
    */
   record ReportSize(
       long inode,
@@ -848,6 +849,9 @@ public sealed interface VolumeCommand {
       @AddedInLaterRelease long deadHolder,
       @AddedInLaterRelease Optional<Long> gaplessFrom)
       implements Change {
+    /** As {@code gaplessFrom}: this or other clients have written every byte below the size. */
+    public static final long NO_GAPS = -1;
+
     public ReportSize(
         long inode,
         int truncateEpoch,

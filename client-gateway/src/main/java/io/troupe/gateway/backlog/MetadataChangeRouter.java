@@ -354,6 +354,18 @@ public record MetadataChangeRouter(
         atMrc);
   }
 
+  /** See {@link VolumeCommand.ReportSize#NO_GAPS}. */
+  public CompletionStage<Result<Attributes>> reportNoGaps(Attributes file) {
+    return reportSize(
+        file.inode(),
+        file.truncateEpoch(),
+        file.sizeBytes(),
+        file.mtime(),
+        false,
+        Optional.of(VolumeCommand.ReportSize.NO_GAPS),
+        Optional.empty());
+  }
+
   /** See {@link VolumeCommand.ReportSize}. */
   public CompletionStage<Result<Attributes>> reportSize(
       long inode,

@@ -304,7 +304,7 @@ public record OpenFileIo(
   private CompletionStage<Result<Done>> announceHoles(OpenInode open) {
     FileWriteState state = open.content();
     int epoch = state.target().epoch();
-    // Once the size is above 0, no other client's report can make the file gapless again.
+    // Once the size is above 0, only a client that has found no hole makes the file gapless again.
     long sizeBytes = state.reportableBytes();
     FileTime mtime = state.written().mtime();
     long inode = open.file().inode();

@@ -85,6 +85,8 @@ sealed interface GatewayRequest<T> {
 
   record SetAttributes(long inode, AttributeChange change) implements InodeChange<Attributes> {}
 
+  record ReportNoGaps(Attributes file) implements InodeChange<Attributes> {}
+
   record SetXattr(long inode, Name name, byte[] value, XattrMode mode)
       implements InodeChange<Done> {}
 

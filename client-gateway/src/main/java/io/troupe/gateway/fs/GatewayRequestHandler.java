@@ -149,6 +149,8 @@ record GatewayRequestHandler(
           router.rename(c.parent(), c.name(), c.newParent(), c.newName(), change(() -> rename(c)));
       case GatewayRequest.SetAttributes c ->
           router.change(c.inode(), change(() -> parts.attributes.set(c.inode(), c.change(), memo)));
+      case GatewayRequest.ReportNoGaps(Attributes file) ->
+          router.change(file.inode(), change(() -> parts.changes.reportNoGaps(file)));
       case GatewayRequest.SetXattr c ->
           router.change(
               c.inode(),

@@ -458,6 +458,17 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return change(new GatewayRequest.SetAttributes(inode, change));
   }
 
+  /**
+   * Records that every byte of a synced file was written, in any order and by any clients. A read
+   * of bytes that an OSD has lost then fails with EIO, instead of returning zeros.
+   */
+  @InternalApi
+  public CompletionStage<Result<Attributes>> reportNoGaps(Attributes file) {
+    return ClusterFeature.OBJECT_ACCESS.isEnabled(cluster.view())
+        ? change(new GatewayRequest.ReportNoGaps(file))
+        : UpgradeRequired.refusal();
+  }
+
   // ---- replica counts
 
   /**

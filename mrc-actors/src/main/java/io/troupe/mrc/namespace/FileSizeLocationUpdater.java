@@ -10,6 +10,7 @@ import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -34,7 +35,7 @@ public record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime n
    * Applies a writer's size report.
    *
    * @param mtime the time of the write; empty if the mtime has been set explicitly since
-   * @param gaplessFrom see {@link io.troupe.actors.volume.VolumeCommand.ReportSize}
+   * @param gaplessFrom see {@link VolumeCommand.ReportSize}
    */
   public Result<Attributes> reportSize(
       long inode,
@@ -71,11 +72,15 @@ public record FileSizeLocationUpdater(PartitionMetadataWriter tables, FileTime n
       return Result.ok(plain);
     }
     Attributes next = AttributeUpdateRules.afterSizeReport(plain, sizeBytes, mtime, now);
-    boolean staysGapless =
+    boolean isGapless =
         gaplessFrom
-            .filter(from -> new WrittenRun(epoch, from, next.sizeBytes()).extendsGaplessLength(r))
+            .filter(
+                from ->
+                    from == VolumeCommand.ReportSize.NO_GAPS
+                        ? sizeBytes == next.sizeBytes()
+                        : new WrittenRun(epoch, from, next.sizeBytes()).extendsGaplessLength(r))
             .isPresent();
-    resized(r, r.with(next).withGaplessBytes(staysGapless ? next.sizeBytes() : gapless));
+    resized(r, r.with(next).withGaplessBytes(isGapless ? next.sizeBytes() : gapless));
     return Result.ok(next);
   }
 

@@ -11,6 +11,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.PendingTruncate;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -51,6 +52,20 @@ class FileSizeLocationUpdaterTest {
 
     volume.commit(n -> n.sizes().beginTruncate(file, 150, 0, Optional.empty()));
     assertThat(gaplessAfterReport(1, 160, Optional.of(150L))).isEqualTo(160);
+  }
+
+  @Test
+  void aReportOfNoGapsCountsOnlyForTheWholeFileInItsEpoch() {
+    Optional<Long> noGaps = Optional.of(VolumeCommand.ReportSize.NO_GAPS);
+    assertThat(gaplessAfterReport(0, 400, Optional.of(300L))).isZero();
+
+    assertThat(gaplessAfterReport(0, 300, noGaps)).isZero();
+    assertThat(gaplessAfterReport(0, 400, noGaps)).isEqualTo(400);
+
+    volume.commit(n -> n.sizes().beginTruncate(file, 0, 0, Optional.empty()));
+    volume.commit(n -> n.endTruncate(file, 1));
+    assertThat(gaplessAfterReport(1, 400, Optional.of(300L))).isZero();
+    assertThat(gaplessAfterReport(0, 400, noGaps)).isZero();
   }
 
   @Test

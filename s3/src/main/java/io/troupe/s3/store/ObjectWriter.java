@@ -73,11 +73,16 @@ public record ObjectWriter(Bucket bucket, ObjectKey key, Conditions conditions) 
 
   /** Gives a synced file its metadata, and then its name. */
   StoredObject publish(long inode, long sizeBytes, ObjectMetadata metadata, Tags tags) {
-    Attributes file = volume().call(() -> volume().fs().getAttributes(inode));
-    if (file.sizeBytes() != sizeBytes) {
+    Attributes synced = volume().call(() -> volume().fs().getAttributes(inode));
+    if (synced.sizeBytes() != sizeBytes) {
       throw new FsException(
-          Errno.EIO, "the new file has " + file.sizeBytes() + " bytes instead of " + sizeBytes);
+          Errno.EIO, "the new file has " + synced.sizeBytes() + " bytes instead of " + sizeBytes);
     }
+    // Parallel writes and parts leave temporary gaps, after which lost data would pass for a hole.
+    Attributes file =
+        sizeBytes > BufferPool.OWN_BYTES
+            ? volume().call(() -> volume().fs().reportNoGaps(synced))
+            : synced;
     volume().setXattr(inode, Xattrs.OBJECT, metadata.encode(file));
     if (!tags.values().isEmpty()) {
       bucket.setTags(file, tags);

@@ -6,6 +6,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.s3.checksum.Checksum;
 import io.troupe.s3.checksum.ContentDigest;
+import io.troupe.s3.checksum.DigestingStream;
 import io.troupe.s3.protocol.ByteRange;
 import io.troupe.s3.protocol.S3Error;
 import io.troupe.s3.protocol.S3Exception;
@@ -71,7 +72,7 @@ public record UploadCompletion(ObjectWriter writer, String uploadId, CompletionR
             Optional.of(uploadId),
             upload.manifest().headers());
     PartTable table = PartTable.of(contents);
-    if (isInPlace(files, parts, table)) {
+    if (isInPlace(files, parts, table) && isWhole(files.data().orElseThrow())) {
       try {
         return publish(files.data().orElseThrow().inode(), table, metadata, upload);
       } catch (FsException e) {
@@ -103,6 +104,14 @@ public record UploadCompletion(ObjectWriter writer, String uploadId, CompletionR
                         .equals(Optional.of(table.parts().get(i).range().offset())));
   }
 
+  /** A hole is lost data, or zeros that a restore has skipped. Only the copy can tell which. */
+  private boolean isWhole(Attributes data) {
+    try (OpenFile file =
+        volume().open(data.inode(), PermissionBits.READ).orElseThrow(MultipartUpload::missing)) {
+      return !file.hasHoles();
+    }
+  }
+
   private void copy(UploadedPart part, MultipartUpload.Sealed files, OpenFile to, ByteRange range)
       throws IOException {
     Optional<Attributes> source =
@@ -115,7 +124,13 @@ public record UploadCompletion(ObjectWriter writer, String uploadId, CompletionR
                         S3Error.INVALID_PART.because(
                             "part " + part.number() + " was replaced meanwhile"));
         RangeReader in = from.read(new ByteRange(part.offset().orElse(0L), range.length()))) {
-      to.write(in, OptionalLong.of(range.length()), range.offset());
+      DigestingStream content =
+          new DigestingStream(in, OptionalLong.of(range.length()), Optional.empty(), _ -> {});
+      to.write(content, content.length(), range.offset());
+      if (!content.finish().md5().equals(part.content().md5())) {
+        throw S3Error.INVALID_PART.because(
+            "the stored part " + part.number() + " is damaged; upload it again");
+      }
     }
   }
 
