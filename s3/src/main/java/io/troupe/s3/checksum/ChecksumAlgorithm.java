@@ -1,5 +1,6 @@
 package io.troupe.s3.checksum;
 
+import io.airlift.compress.v3.xxhash.XxHash3Native;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
@@ -12,12 +13,20 @@ public enum ChecksumAlgorithm {
   MD5,
   SHA1,
   SHA256,
-  SHA512;
+  SHA512,
+  XXHASH64,
+  XXHASH3,
+  XXHASH128;
 
   public static final String HEADER_PREFIX = "x-amz-checksum-";
 
   public static Optional<ChecksumAlgorithm> named(String name) {
     return Arrays.stream(values()).filter(a -> a.name().equalsIgnoreCase(name)).findAny();
+  }
+
+  /** Whether this process can compute it. The XXH3 variants need a native library. */
+  public boolean isAvailable() {
+    return (this != XXHASH3 && this != XXHASH128) || XxHash3Native.isEnabled();
   }
 
   public String header() {
@@ -38,6 +47,9 @@ public enum ChecksumAlgorithm {
       case SHA1 -> Hasher.ofDigest("SHA-1");
       case SHA256 -> Hasher.ofDigest("SHA-256");
       case SHA512 -> Hasher.ofDigest("SHA-512");
+      case XXHASH64 -> Hasher.ofXxHash64();
+      case XXHASH3 -> Hasher.ofXxHash3();
+      case XXHASH128 -> Hasher.ofXxHash128();
     };
   }
 
@@ -57,7 +69,7 @@ public enum ChecksumAlgorithm {
       case CRC32 -> Optional.of(new CrcPolynomial(0xedb88320L, 32));
       case CRC32C -> Optional.of(new CrcPolynomial(0x82f63b78L, 32));
       case CRC64NVME -> Optional.of(new CrcPolynomial(Crc64Nvme.POLYNOMIAL, 64));
-      case MD5, SHA1, SHA256, SHA512 -> Optional.empty();
+      case MD5, SHA1, SHA256, SHA512, XXHASH64, XXHASH3, XXHASH128 -> Optional.empty();
     };
   }
 }

@@ -1,5 +1,11 @@
 package io.troupe.s3.checksum;
 
+import io.airlift.compress.v3.xxhash.XxHash3Hasher;
+import io.airlift.compress.v3.xxhash.XxHash3Hasher128;
+import io.airlift.compress.v3.xxhash.XxHash3Native;
+import io.airlift.compress.v3.xxhash.XxHash64Hasher;
+import io.airlift.compress.v3.xxhash.XxHash64JavaHasher;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.function.Supplier;
@@ -29,6 +35,28 @@ public final class Hasher {
 
   static Hasher ofCrc(java.util.zip.Checksum crc, CrcPolynomial polynomial) {
     return new Hasher(crc::update, () -> polynomial.toBytes(crc.getValue()));
+  }
+
+  static Hasher ofXxHash64() {
+    XxHash64Hasher state = new XxHash64JavaHasher(0);
+    return new Hasher(state::update, () -> toBytes(state.digest()));
+  }
+
+  /** The garbage collector frees the native state. */
+  static Hasher ofXxHash3() {
+    XxHash3Hasher state = XxHash3Native.newHasher();
+    return new Hasher(state::update, () -> toBytes(state.digest()));
+  }
+
+  static Hasher ofXxHash128() {
+    XxHash3Hasher128 state = XxHash3Native.newHasher128();
+    return new Hasher(state::update, () -> toBytes(state.digest().high(), state.digest().low()));
+  }
+
+  private static byte[] toBytes(long... words) {
+    ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
+    bytes.asLongBuffer().put(words);
+    return bytes.array();
   }
 
   public void update(byte[] bytes, int offset, int length) {

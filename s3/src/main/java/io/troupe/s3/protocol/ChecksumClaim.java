@@ -60,6 +60,7 @@ public record ChecksumClaim(
 
   public static ChecksumAlgorithm algorithm(String name) {
     return ChecksumAlgorithm.named(name)
+        .filter(ChecksumAlgorithm::isAvailable)
         .orElseThrow(
             () -> S3Error.NOT_IMPLEMENTED.because("Troupe does not support the checksum " + name));
   }

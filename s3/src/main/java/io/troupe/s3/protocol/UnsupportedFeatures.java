@@ -113,7 +113,8 @@ public final class UnsupportedFeatures {
     }
     if (name.startsWith(ChecksumAlgorithm.HEADER_PREFIX)) {
       String rest = name.substring(ChecksumAlgorithm.HEADER_PREFIX.length());
-      return CHECKSUM_OPTIONS.contains(rest) || ChecksumAlgorithm.named(rest).isPresent();
+      return CHECKSUM_OPTIONS.contains(rest)
+          || ChecksumAlgorithm.named(rest).filter(ChecksumAlgorithm::isAvailable).isPresent();
     }
     Set<String> neutral = NEUTRAL_VALUES.get(name);
     return neutral != null

@@ -13,8 +13,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class ChecksumTest {
   @ParameterizedTest
-  @CsvSource({"CRC32, cbf43926", "CRC32C, e3069283", "CRC64NVME, ae8b14860a799888"})
-  void crcsHaveTheirCheckValues(ChecksumAlgorithm algorithm, String expected) {
+  @CsvSource({
+    "CRC32, cbf43926",
+    "CRC32C, e3069283",
+    "CRC64NVME, ae8b14860a799888",
+    "XXHASH64, 8cb841db40e6ae83",
+    "XXHASH3, 72dcb18b67a17dff",
+    "XXHASH128, 33119477ede5dcd5e9716427681d5860"
+  })
+  void algorithmsHaveTheirCheckValues(ChecksumAlgorithm algorithm, String expected) {
     assertThat(algorithm.hash("123456789".getBytes(UTF_8)))
         .asHexString()
         .isEqualToIgnoringCase(expected);
