@@ -14,15 +14,24 @@ import javax.crypto.spec.SecretKeySpec;
 final class Hmac {
   private Hmac() {}
 
-  /** Signs a string with one character for each byte. */
-  static byte[] of(String algorithm, byte[] key, String bytes) {
+  /** Derives a key from a secret, with one round for each part. */
+  static byte[] chain(String algorithm, byte[] key, String... parts) {
     try {
       Mac mac = Mac.getInstance(algorithm);
-      mac.init(new SecretKeySpec(key, algorithm));
-      return mac.doFinal(bytes.getBytes(ISO_8859_1));
+      byte[] result = key;
+      for (String part : parts) {
+        mac.init(new SecretKeySpec(result, algorithm));
+        result = mac.doFinal(part.getBytes(ISO_8859_1));
+      }
+      return result;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JDK lacks " + algorithm, e);
     }
+  }
+
+  /** Signs a string with one character for each byte. */
+  static byte[] of(String algorithm, byte[] key, String bytes) {
+    return chain(algorithm, key, bytes);
   }
 
   /** Compares in constant time. */

@@ -115,10 +115,7 @@ record SignatureV4(
         throw S3Error.ACCESS_DENIED.because("the header " + name + " is not signed");
       }
     }
-    byte[] key = ("AWS4" + secret).getBytes(UTF_8);
-    for (String part : scope.split("/", -1)) {
-      key = Hmac.of("HmacSHA256", key, part);
-    }
+    byte[] key = Hmac.chain("HmacSHA256", ("AWS4" + secret).getBytes(UTF_8), scope.split("/", -1));
     ChunkSigner signer = new ChunkSigner(key, TIME.format(time) + "\n" + scope, value);
     // Most clients sign the canonical encoding of the path, and some the path as they send it.
     String canonicalPath = UriEncoding.encodePath(UriEncoding.decodePath(request.rawPath()));

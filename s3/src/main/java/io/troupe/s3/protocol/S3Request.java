@@ -26,7 +26,7 @@ public record S3Request(
     String bucket,
     String key) {
   private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9!#$%&'*+.^_`|~-]+");
-  private static final Pattern HEADER_VALUE = Pattern.compile("[\\t\\x20-\\x7e\\x80-\\xff]*");
+  private static final Pattern PORT = Pattern.compile(":[0-9]*$");
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
   /**
@@ -60,7 +60,7 @@ public record S3Request(
       throw S3Error.INVALID_ARGUMENT.because("a header has a control character or an invalid name");
     }
     String host =
-        sent.getOrDefault("host", "").replaceFirst(":[0-9]*$", "").toLowerCase(Locale.ROOT);
+        PORT.matcher(sent.getOrDefault("host", "")).replaceFirst("").toLowerCase(Locale.ROOT);
     String path = UriEncoding.decodePath(rawPath.substring(1));
     boolean isVirtual = !domain.isEmpty() && host.endsWith("." + domain);
     String[] target =
@@ -87,7 +87,13 @@ public record S3Request(
 
   /** Whether a lower-case name and a value can be sent as a header. */
   public static boolean isValidHeader(String name, String value) {
-    return HEADER_NAME.matcher(name).matches() && HEADER_VALUE.matcher(value).matches();
+    for (int i = 0; i < value.length(); i++) {
+      char c = value.charAt(i);
+      if ((c < ' ' && c != '\t') || c == 0x7f || c > 0xff) {
+        return false;
+      }
+    }
+    return HEADER_NAME.matcher(name).matches();
   }
 
   public Optional<String> header(String name) {

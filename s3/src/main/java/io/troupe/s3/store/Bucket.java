@@ -38,7 +38,7 @@ public record Bucket(UserVolume volume, String name, Attributes attributes) {
   Ancestors resolve(List<Name> directories) {
     List<Attributes> found = new ArrayList<>(List.of(attributes));
     for (Name directory : directories) {
-      Optional<Attributes> next = volume.lookup(found.getLast().inode(), directory);
+      Optional<Attributes> next = volume.lookupOnPath(found.getLast().inode(), directory);
       if (next.filter(UserVolume::isPlainDirectory).isEmpty()) {
         return new Ancestors(found, false, next.isPresent());
       }

@@ -31,7 +31,7 @@ public record Buckets(UserVolume volume) {
   public Optional<Bucket> find(String name) {
     return USABLE_NAME.matcher(name).matches()
         ? volume
-            .lookup(root(), Name.of(name))
+            .lookupOnPath(root(), Name.of(name))
             .filter(UserVolume::isPlainDirectory)
             .map(a -> new Bucket(volume, name, a))
         : Optional.empty();

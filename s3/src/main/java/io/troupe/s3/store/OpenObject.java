@@ -29,6 +29,6 @@ public final class OpenObject implements AutoCloseable {
 
   @Override
   public void close() {
-    file.ifPresent(OpenFile::close);
+    file.ifPresent(OpenFile::closeInBackground);
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.s3.store;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -27,7 +28,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Blocking access to a volume as the user of an access key. Errors are {@link FsException}s. */
-public record UserVolume(VolumeFileSystem fs, AccessKey key, BufferPool buffers) {
+public record UserVolume(
+    VolumeFileSystem fs,
+    AccessKey key,
+    BufferPool buffers,
+    SharedReads<Entry, Result<Attributes>> directories) {
   /** Bounds the retries of an operation whose names other clients keep changing. */
   static final int MAX_ATTEMPTS = 100;
 
@@ -42,6 +47,13 @@ public record UserVolume(VolumeFileSystem fs, AccessKey key, BufferPool buffers)
 
   /** Enough to index 20 million entries with the longest names. */
   private static final int MAX_EMPTY_PAGES = 100_000;
+
+  /** A name in a directory. */
+  record Entry(long directory, Name name) {}
+
+  public UserVolume(VolumeFileSystem fs, AccessKey key, BufferPool buffers) {
+    this(fs, key, buffers, new SharedReads<>());
+  }
 
   Caller caller() {
     return new Caller(key.uid(), key.gid(), UMASK);
@@ -96,6 +108,16 @@ public record UserVolume(VolumeFileSystem fs, AccessKey key, BufferPool buffers)
 
   Optional<Attributes> lookup(long directory, Name name) {
     return unless(() -> fs.lookup(directory, name), Errno.ENOENT, Errno.ESTALE);
+  }
+
+  /** Like {@link #lookup}, for a bucket or directory, which many requests pass at the same time. */
+  Optional<Attributes> lookupOnPath(long directory, Name name) {
+    return valueUnless(
+        directories
+            .read(new Entry(directory, name), _ -> start(() -> fs.lookup(directory, name)))
+            .join(),
+        Errno.ENOENT,
+        Errno.ESTALE);
   }
 
   Optional<Attributes> attributes(long inode) {
@@ -183,9 +205,15 @@ public record UserVolume(VolumeFileSystem fs, AccessKey key, BufferPool buffers)
 
   /** Opens a file; empty if it has been removed. */
   Optional<OpenFile> open(long inode, int rights) {
-    return unless(() -> fs.mayOpen(inode, key.uid(), rights), Errno.ENOENT, Errno.ESTALE)
-        .flatMap(_ -> unless(() -> fs.open(inode, false), Errno.ENOENT, Errno.ESTALE))
-        .map(opened -> new OpenFile(this, opened));
+    CompletableFuture<Result<Done>> asked = start(() -> fs.mayOpen(inode, key.uid(), rights));
+    Optional<OpenFile> file =
+        unless(() -> fs.open(inode, false), Errno.ENOENT, Errno.ESTALE)
+            .map(opened -> new OpenFile(this, opened));
+    Result<Done> allowed = asked.join();
+    if (allowed instanceof Result.Failed<Done>) {
+      file.ifPresent(OpenFile::close);
+    }
+    return valueUnless(allowed, Errno.ENOENT, Errno.ESTALE).flatMap(_ -> file);
   }
 
   /** Creates a file that vanishes at its close unless it is linked; empty without the directory. */
