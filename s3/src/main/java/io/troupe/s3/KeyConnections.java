@@ -2,6 +2,7 @@ package io.troupe.s3;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.time.Deadline;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.s3.auth.AccessKey;
@@ -49,7 +50,7 @@ final class KeyConnections implements AutoCloseable {
     PREFLIGHT
   }
 
-  private record Failure(S3Exception error, long atNanos) {}
+  private record Failure(S3Exception error, Deadline forgotten) {}
 
   private record Client(TroupeClient troupe, Buckets buckets) {}
 
@@ -101,9 +102,7 @@ final class KeyConnections implements AutoCloseable {
     boolean isNew;
     Optional<Entry> evicted = Optional.empty();
     synchronized (this) {
-      failures
-          .values()
-          .removeIf(failure -> System.nanoTime() - failure.atNanos() > FAILURE_MEMORY.toNanos());
+      failures.values().removeIf(failure -> failure.forgotten().hasExpired());
       Failure failure = failures.get(key);
       if (failure != null) {
         throw failure.error();
@@ -163,7 +162,7 @@ final class KeyConnections implements AutoCloseable {
                   "the cluster does not answer, or has revoked this key; see the gateway's log");
       synchronized (this) {
         entries.remove(key, entry);
-        failures.put(key, new Failure(error, System.nanoTime()));
+        failures.put(key, new Failure(error, Deadline.after(FAILURE_MEMORY)));
       }
       entry.client.completeExceptionally(error);
     }

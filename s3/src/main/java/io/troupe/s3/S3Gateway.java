@@ -38,6 +38,7 @@ public final class S3Gateway implements AutoCloseable {
   static final Duration KEY_IDLE_LIMIT = Duration.ofMinutes(10);
 
   private static final Duration TICK = Duration.ofMinutes(1);
+  private static final Duration HEAD_CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAINTENANCE_INTERVAL = Duration.ofHours(6);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -57,9 +58,10 @@ public final class S3Gateway implements AutoCloseable {
   private final ServerConnector connector;
   private final S3GatewaySettings settings;
   private final KeyConnections connections;
+  private final RequestHeadTimeout headTimeout;
   private final ScheduledExecutorService background =
       Executors.newScheduledThreadPool(
-          2, Thread.ofPlatform().daemon().name("s3-background").factory());
+          3, Thread.ofPlatform().daemon().name("s3-background").factory());
 
   private S3Gateway(
       S3GatewaySettings settings,
@@ -73,6 +75,8 @@ public final class S3Gateway implements AutoCloseable {
     threads.setVirtualThreadsExecutor(Executors.newVirtualThreadPerTaskExecutor());
     this.server = new Server(threads);
     HttpConnectionFactory http = new HttpConnectionFactory(httpConfiguration());
+    this.headTimeout = new RequestHeadTimeout(settings.idleTimeout());
+    http.addEventListener(headTimeout);
     this.connector =
         certificate.isPresent()
             ? new ServerConnector(
@@ -95,6 +99,7 @@ public final class S3Gateway implements AutoCloseable {
     // Keys may contain anything, and signatures cover the exact bytes of paths and headers.
     http.setUriCompliance(UriCompliance.UNSAFE);
     http.setHeaderCacheCaseSensitive(true);
+    http.setHeaderCacheSize(0); // most values differ in each request
     http.setRequestHeaderSize(MAX_HEADER_BYTES);
     http.setMaxResponseHeaderSize(2 * MAX_HEADER_BYTES);
     http.setInputBufferSize(INPUT_BUFFER_BYTES);
@@ -132,6 +137,7 @@ public final class S3Gateway implements AutoCloseable {
         () ->
             new S3Handler(
                 settings.domain(), keys, connections, new S3Metrics(registry, connections::size)));
+    gateway.repeat(HEAD_CHECK_INTERVAL, gateway.headTimeout::closeOverdue);
     gateway.repeat(
         TICK,
         () -> {
@@ -170,7 +176,8 @@ public final class S3Gateway implements AutoCloseable {
   private void listen(Supplier<S3Handler> handler) throws IOException {
     try {
       connector.open();
-      server.setHandler(new GracefulHandler(handler.get()));
+      headTimeout.setHandler(handler.get());
+      server.setHandler(new GracefulHandler(headTimeout));
       server.start();
     } catch (Exception e) { // all that Jetty declares
       close();
@@ -196,7 +203,10 @@ public final class S3Gateway implements AutoCloseable {
         };
     var unused =
         background.scheduleWithFixedDelay(
-            guarded, TICK.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+            guarded,
+            Math.min(TICK.toMillis(), interval.toMillis()),
+            interval.toMillis(),
+            TimeUnit.MILLISECONDS);
   }
 
   /** Returns the URL for clients. */

@@ -10,15 +10,21 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.AttributesAndLayout;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.s3.S3Gateway;
 import io.troupe.s3.auth.AccessKeyDirectory;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URL;
 import java.net.http.HttpClient;
@@ -31,6 +37,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -82,11 +89,13 @@ final class S3GatewayTest {
     keys = dir.resolve("s3-keys");
     alice = createKey("alice", "--user 2001:2001");
     UrlConnectionHttpClient.Builder trusting = S3Clients.writeCertificate(dir.resolve("s3.pem"));
-    endpoint = serve("", metrics);
+    endpoint = serve("certificate", "", metrics);
     http = S3Clients.connect(endpoint, alice);
     https =
         S3Clients.connect(
-            serve(dir.resolve("s3.pem").toString(), new PrometheusRegistry()), alice, trusting);
+            serve("certificate", dir.resolve("s3.pem").toString(), new PrometheusRegistry()),
+            alice,
+            trusting);
   }
 
   private AwsBasicCredentials createKey(String name, String options) throws IOException {
@@ -96,11 +105,11 @@ final class S3GatewayTest {
             "s3 key create %s --volume home:/a --keys %s %s".formatted(name, keys, options)));
   }
 
-  private URI serve(String certificate, PrometheusRegistry registry) throws IOException {
+  private URI serve(String setting, String value, PrometheusRegistry registry) throws IOException {
     Config config =
         ConfigurationLoader.load(
             Optional.empty(),
-            Map.of("troupe.s3.listen", "127.0.0.1:0", "troupe.s3.certificate", certificate),
+            Map.of("troupe.s3.listen", "127.0.0.1:0", "troupe.s3." + setting, value),
             ConfigFactory.empty());
     gateways.add(
         S3Gateway.start(cluster.cluster.head(), new AccessKeyDirectory(keys), config, registry));
@@ -336,10 +345,14 @@ final class S3GatewayTest {
     assertThat(cluster.outputWithoutNode("NAME", "s3 key list --keys " + keys))
         .contains("reader", "home:/a")
         .doesNotContain("bob");
+    // The gateway refuses this call itself. Others would wait for the cluster until it forgets.
     TestConditionPoller.holds(
         "the gateway forgets the key",
         LIMIT,
-        () -> String.valueOf(catchThrowable(bob::listBuckets)).contains("no such key"));
+        () ->
+            String.valueOf(catchThrowable(() -> bob.getBucketPolicy(r -> r.bucket(bucket))))
+                .contains("no such key"));
+    assertFails("InvalidAccessKeyId", bob::listBuckets);
   }
 
   @Test
@@ -461,6 +474,102 @@ final class S3GatewayTest {
     assertThat(read(https, "new/big").asByteArray()).isEqualTo(content);
     assertThat(read(https, "new/big").response().checksumCRC32()).isNotNull();
     assertThat(filesIn("")).containsExactly("new");
+  }
+
+  @Test
+  void partsOutOfOrderLeaveNoRangeThatWouldPassForAHole() throws IOException {
+    byte[] content = randomBytes(2 * PART + 7);
+    String id = createUpload("k");
+    List<CompletedPart> parts =
+        Stream.of(1, 3, 2).map(n -> uploadPart("k", id, n, content)).toList();
+
+    complete("k", id, List.of(parts.get(0), parts.get(2), parts.get(1)));
+
+    FileId file = cluster.file(path("k"));
+    try (RawProtocolClient client =
+        new RawProtocolClient(cluster.cluster.head(), cluster.key("describer", "--volume home"))) {
+      Result<AttributesAndLayout> described =
+          client.request(file, r -> new VolumeCommand.Describe(file.inode(), r));
+      assertThat(described.orThrow().gaplessBytes()).isEqualTo(content.length);
+    }
+    assertThat(read(http, "k").response().eTag()).endsWith("-3\"");
+  }
+
+  @Test
+  void aHoleInAPartIsAcceptedOnlyInPlaceOfZeros() {
+    byte[] content = randomBytes(2 * PART);
+    Arrays.fill(content, 0, 1 << 20, (byte) 0);
+    String id = createUpload("k");
+    List<CompletedPart> parts = Stream.of(1, 2).map(n -> uploadPart("k", id, n, content)).toList();
+    VolumeFileSystem fs = get(cluster.operator.openFileSystem("home"));
+    long handle = get(fs.open(dataFileOf(id), false)).orThrow().handle();
+    for (long offset : List.of(0, PART)) {
+      get(fs.punch(handle, offset, 1 << 20, false)).orThrow();
+    }
+    get(fs.release(handle)).orThrow();
+
+    assertFails("InvalidPart", () -> complete("k", id, parts));
+    complete("k", id, List.of(parts.getFirst(), uploadPart("k", id, 2, content)));
+
+    assertThat(read(https, "k").asByteArray()).isEqualTo(content);
+  }
+
+  @Test
+  void refusesPartsBeyondTheLimits() {
+    String id = createUpload("k");
+    IntFunction<CompletedPart> tiny =
+        number ->
+            CompletedPart.builder()
+                .partNumber(number)
+                .eTag(
+                    http.uploadPart(
+                            r -> r.bucket(bucket).key("k").uploadId(id).partNumber(number),
+                            RequestBody.fromString("x"))
+                        .eTag())
+                .build();
+
+    assertFails("InvalidArgument", () -> tiny.apply(10_001));
+    assertFails(
+        "EntityTooSmall", () -> complete("k", id, List.of(tiny.apply(1), tiny.apply(10_000))));
+    assertThat(listed()).isEmpty();
+  }
+
+  @Test
+  void refusesHeadersBeyondTheLimits() {
+    assertFails(
+        "MetadataTooLarge",
+        () ->
+            http.putObject(
+                r -> r.bucket(bucket).key("k").metadata(Map.of("a", "x".repeat(2_048))),
+                RequestBody.empty()));
+    assertFails(
+        "InvalidRequest",
+        () -> http.getObject(r -> r.bucket(bucket).key("k").ifMatch("x".repeat(16 << 10))));
+    assertThat(listed()).isEmpty();
+  }
+
+  @Test
+  void closesIdleConnectionsAndThoseWithEndlessHeaders() throws IOException {
+    URI impatient = serve("idle-timeout", "2s", new PrometheusRegistry());
+    try (Socket idle = new Socket(impatient.getHost(), impatient.getPort());
+        Socket slow = new Socket(impatient.getHost(), impatient.getPort())) {
+      idle.setSoTimeout((int) LIMIT.toMillis());
+      slow.setSoTimeout(200);
+      slow.getOutputStream().write("GET / HTTP/1.1\r\nA: ".getBytes(UTF_8));
+
+      // Too few bytes for the size limit, and too frequent ones for the idle timeout.
+      assertThat(IntStream.range(0, 600).anyMatch(_ -> isClosedAfterAnotherByte(slow))).isTrue();
+      assertThat(idle.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  private static boolean isClosedAfterAnotherByte(Socket socket) {
+    try {
+      socket.getOutputStream().write('x');
+      return socket.getInputStream().read() < 0;
+    } catch (IOException e) {
+      return !(e instanceof SocketTimeoutException);
+    }
   }
 
   @Test
