@@ -173,6 +173,35 @@ final class BenchSmokeTest {
   }
 
   @Test
+  @LongTest
+  @RequiresTestPrerequisite({
+    TestPrerequisite.ROOT,
+    TestPrerequisite.FUSE_DEVICE,
+    TestPrerequisite.MINIO_AND_AWS_CLI
+  })
+  void runsS3Benchmark() throws IOException {
+    Path json = dir.resolve("figures.json");
+
+    int code =
+        BenchMain.run(
+            "s3",
+            "--apart",
+            "--dir=" + dir,
+            "--objects=32",
+            "--size=5",
+            "--keys=10000",
+            "--json=" + json);
+
+    assertThat(code).isZero();
+    Config ratios = ConfigFactory.parseFile(json.toFile()).getConfig("ratios");
+    assertThat(ratios.root().unwrapped().values())
+        .hasSize(6)
+        .allSatisfy(ratio -> assertThat(((Number) ratio).doubleValue()).isPositive());
+    Files.delete(json);
+    assertThat(dir).isEmptyDirectory();
+  }
+
+  @Test
   void runsScaleBenchmark() throws IOException {
     Path json = dir.resolve("figures.json");
 

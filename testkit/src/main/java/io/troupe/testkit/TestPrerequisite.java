@@ -32,6 +32,7 @@ public enum TestPrerequisite {
   GCC("gcc libc6-dev", () -> isInstalled("gcc")),
   GIT("git", () -> isInstalled("git")),
   IPROUTE("iproute2", () -> isInstalled("ip")),
+  MINIO_AND_AWS_CLI("", () -> isInstalled("minio") && isInstalled("aws")),
   NFTABLES("nftables", () -> isInstalled("nft")),
   POSTGRESQL("postgresql", () -> postgreSqlPrograms().isPresent()),
   PYTHON("python3", () -> isInstalled("python3")),
@@ -73,6 +74,9 @@ public enum TestPrerequisite {
     }
     if (missing.contains(FUSE_DEVICE)) {
       steps.add("provide a writable /dev/fuse");
+    }
+    if (missing.contains(MINIO_AND_AWS_CLI)) {
+      steps.add("put minio and aws, from conda-forge's minio-server and awscli, on the PATH");
     }
     if (missing.contains(SEAWEEDFS)) {
       steps.add("put weed, from conda-forge's seaweedfs, on the PATH");

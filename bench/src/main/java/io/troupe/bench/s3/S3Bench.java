@@ -53,6 +53,11 @@ public final class S3Bench implements Callable<Integer> {
   private int keys = 1_000_000;
 
   @Option(
+      names = "--apart",
+      description = "run the gateway in its own process, which reads and writes data through TLS")
+  private boolean isApart;
+
+  @Option(
       names = "--json",
       paramLabel = "FILE",
       description = "also write the results to this file")
@@ -93,20 +98,24 @@ public final class S3Bench implements Callable<Integer> {
 
   private void measure(Path root) throws Exception {
     Path mount = Files.createDirectory(root.resolve("mnt"));
-    try (S3Server troupe = S3Server.troupe(root.resolve("troupe"), mount);
-        S3Client s3 = troupe.connect()) {
+    Path node = root.resolve("troupe");
+    try (S3Server troupe = S3Server.troupe(node, mount);
+        S3Server gateway =
+            isApart ? troupe.separateGateway(root.resolve("gateway"), node) : troupe;
+        S3Client s3 = gateway.connect()) {
       TransferWorkload ours = new TransferWorkload(s3);
-      measureWrittenBytes(root, troupe, ours);
+      measureWrittenBytes(root, troupe, gateway, ours);
       compareWithMinio(root, ours);
       measureListings(s3, mount);
     }
   }
 
   /** Runs first, so that no compaction of other data is counted. */
-  private void measureWrittenBytes(Path root, S3Server troupe, TransferWorkload ours)
+  private void measureWrittenBytes(
+      Path root, S3Server troupe, S3Server gateway, TransferWorkload ours)
       throws IOException, InterruptedException {
     Path source = TransferWorkload.writeSource(root.resolve("copied"), 2 * mebibytes);
-    List<String> command = new ArrayList<>(troupe.awsCommand());
+    List<String> command = new ArrayList<>(gateway.awsCommand());
     command.addAll(
         List.of(
             "s3",

@@ -29,6 +29,8 @@ record S3Server(Process process, URI endpoint, AwsBasicCredentials key) implemen
   private static final Pattern TROUPE_READY =
       Pattern.compile(
           "(?s)aws_access_key_id = (\\w+)\\s+aws_secret_access_key = (\\w+).*Stop with");
+  private static final Pattern NODE_ADDRESS = Pattern.compile("address=(\\S+) event=started");
+  private static final Pattern GATEWAY_READY = Pattern.compile("Stop with");
   private static final Pattern MINIO_READY = Pattern.compile("API: http");
 
   /** Runs {@code troupe up} with its data in a new directory. */
@@ -48,6 +50,18 @@ record S3Server(Process process, URI endpoint, AwsBasicCredentials key) implemen
         process,
         URI.create("http://" + address),
         AwsBasicCredentials.create(key.group(1), key.group(2)));
+  }
+
+  /** Runs {@code troupe s3 serve} in a new directory, for the {@link #troupe} in another. */
+  S3Server separateGateway(Path directory, Path ofNode) throws IOException, InterruptedException {
+    String address = freeAddress();
+    String node = await(process, ofNode, NODE_ADDRESS).group(1);
+    String keys = ofNode.resolve("data/s3-keys").toString();
+    List<String> command = new ArrayList<>(JvmCommandLine.build("s3", false));
+    command.addAll(List.of("s3", "serve", "--node", node, "--keys", keys, "--listen", address));
+    Process gateway = start(directory, command, Map.of("XDG_CONFIG_HOME", directory.toString()));
+    await(gateway, directory, GATEWAY_READY);
+    return new S3Server(gateway, URI.create("http://" + address), key);
   }
 
   /** Runs MinIO with one drive in a new directory. */
