@@ -163,6 +163,20 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
     return withLayout(open, () -> scan(open, offset, hole));
   }
 
+  /**
+   * Whether the OSDs lack a range of the file. Unlike {@link #seek}, this fails if one is silent.
+   */
+  public CompletionStage<Result<Boolean>> hasHoles(OpenInode open) {
+    return withLayout(
+        open,
+        () -> {
+          long size = open.content().sizeBytes();
+          return holes(open.file(), open.content().target().xlocs(), size)
+              .allocatedBytes(Integer.MAX_VALUE)
+              .thenApply(allocated -> allocated.map(bytes -> bytes < size));
+        });
+  }
+
   private CompletionStage<Result<Long>> scan(OpenInode open, long offset, boolean hole) {
     long size = open.content().sizeBytes();
     if (offset < 0 || offset >= size) {

@@ -291,6 +291,11 @@ record FileHandleOperations(
             });
   }
 
+  CompletionStage<Result<Boolean>> hasHoles(long handle) {
+    OpenInode open = files.ofHandle(handle);
+    return open == null ? badHandle(handle) : space.hasHoles(open);
+  }
+
   CompletionStage<Result<Done>> flush(long handle) {
     IdempotencyRecord idempotency = content.mrc().mailbox().memo();
     OpenInode open = files.ofHandle(handle);

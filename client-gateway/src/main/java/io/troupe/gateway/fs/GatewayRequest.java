@@ -107,6 +107,8 @@ sealed interface GatewayRequest<T> {
 
   record Seek(long handle, long offset, boolean hole) implements DataRead<Long> {}
 
+  record HasHoles(long handle) implements DataRead<Boolean> {}
+
   /** Changes data through a handle. A snapshot that is being taken holds it back. */
   sealed interface DataChange<T> extends GatewayRequest<T> {}
 

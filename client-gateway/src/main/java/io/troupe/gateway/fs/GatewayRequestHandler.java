@@ -171,6 +171,7 @@ record GatewayRequestHandler(
       case GatewayRequest.Read c -> read(c.handle(), c.offset(), c.destination());
       case GatewayRequest.ReadStream c ->
           readStream(c.handle(), c.stream(), c.offset(), c.destination());
+      case GatewayRequest.HasHoles(long handle) -> parts.calls.hasHoles(handle);
       case GatewayRequest.Seek c ->
           SnapshotFileHandles.isSnapshotHandle(c.handle())
               ? parts.snapshotHandles.seek(c.handle(), c.offset(), c.hole())

@@ -458,6 +458,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return change(new GatewayRequest.SetAttributes(inode, change));
   }
 
+  /** Whether the OSDs lack a range of a synced, live file, be it a hole or lost data. */
+  @InternalApi
+  public CompletionStage<Result<Boolean>> hasHoles(long handle) {
+    return gateway.ask(new GatewayRequest.HasHoles(handle));
+  }
+
   /**
    * Records that every byte of a synced file was written, in any order and by any clients. A read
    * of bytes that an OSD has lost then fails with EIO, instead of returning zeros.

@@ -1,6 +1,5 @@
 package io.troupe.s3.store;
 
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.fs.OpenedFile;
@@ -95,22 +94,7 @@ final class OpenFile implements AutoCloseable {
 
   /** Whether the OSDs lack a range of the file. */
   boolean hasHoles() {
-    for (long at = 0; at < attributesAtOpen().sizeBytes(); ) {
-      long hole = seek(at, true);
-      // The search for a hole pauses in a long run of data, at an offset that has data.
-      if (hole <= at || (hole < attributesAtOpen().sizeBytes() && seek(hole, false) != hole)) {
-        return true;
-      }
-      at = hole;
-    }
-    return false;
-  }
-
-  /** Returns -1 if no data follows. */
-  private long seek(long offset, boolean hole) {
-    return volume
-        .unless(() -> volume.fs().seek(opened.handle(), offset, hole), Errno.ENXIO)
-        .orElse(-1L);
+    return volume.call(() -> volume.fs().hasHoles(opened.handle()));
   }
 
   /** Makes the content and the size durable. */

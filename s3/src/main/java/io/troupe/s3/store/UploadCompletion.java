@@ -107,7 +107,7 @@ public record UploadCompletion(ObjectWriter writer, String uploadId, CompletionR
   /** A hole is lost data, or zeros that a restore has skipped. Only the copy can tell which. */
   private boolean isWhole(Attributes data) {
     try (OpenFile file =
-        volume().open(data.inode(), PermissionBits.READ).orElseThrow(MultipartUpload::missing)) {
+        volume().open(data.inode(), PermissionBits.WRITE).orElseThrow(MultipartUpload::missing)) {
       return !file.hasHoles();
     }
   }
