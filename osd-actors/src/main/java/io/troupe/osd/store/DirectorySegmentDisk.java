@@ -116,9 +116,15 @@ public final class DirectorySegmentDisk implements SegmentDisk {
     return disk.totalBytes();
   }
 
-  private record SegmentFile(String name, DiskFile file) implements SegmentFileHandle {
+  private record SegmentFile(String name, DiskFile file, PageCacheAdmission admission)
+      implements SegmentFileHandle {
+    SegmentFile(String name, DiskFile file) {
+      this(name, file, new PageCacheAdmission());
+    }
+
     @Override
     public void write(long offset, ByteBuffer from) throws IOException {
+      admission.recordBufferedWrite(offset, from.remaining());
       file.write(offset, from);
     }
 
@@ -129,7 +135,14 @@ public final class DirectorySegmentDisk implements SegmentDisk {
 
     @Override
     public void read(long offset, ByteBuffer into) throws IOException {
-      int unused = file.read(offset, into);
+      int unused =
+          admission.admitRead(offset, into.remaining())
+              ? file.read(offset, into)
+              : file.readDirectly(offset, into);
+      fillWithZeros(into);
+    }
+
+    private static void fillWithZeros(ByteBuffer into) {
       if (into.hasRemaining()) {
         MemorySegment.ofBuffer(into).fill((byte) 0);
         into.position(into.limit());
@@ -140,7 +153,8 @@ public final class DirectorySegmentDisk implements SegmentDisk {
     public void readFromDisk(long offset, ByteBuffer into) throws IOException {
       int bytes = into.remaining();
       file.forget(offset, bytes);
-      read(offset, into);
+      int unused = file.read(offset, into);
+      fillWithZeros(into);
       file.forget(offset, bytes);
     }
 
@@ -163,6 +177,7 @@ public final class DirectorySegmentDisk implements SegmentDisk {
     public void writeOutAndEvict(long offset, long length) {
       file.writeOut(offset, length);
       file.forget(offset, length);
+      admission.recordEviction(offset, length);
     }
 
     @Override

@@ -24,6 +24,14 @@ public interface DiskFile extends Closeable {
   int read(long offset, ByteBuffer target) throws IOException;
 
   /**
+   * Like {@link #read}, but uses direct I/O if possible. Meant for large, page-aligned reads of
+   * data that is not cached and will not be read again soon.
+   */
+  default int readDirectly(long offset, ByteBuffer target) throws IOException {
+    return read(offset, target);
+  }
+
+  /**
    * Fills the buffer if that needs no wait for the disk. Otherwise returns false and keeps its
    * position.
    */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @see <a href="https://man7.org/linux/man-pages/man2/posix_fadvise.2.html">posix_fadvise(2)</a>
  */
 final class FileRangeSyscalls {
+  private static final int O_RDONLY = 0;
   private static final int O_WRONLY = 1;
   private static final int RWF_NOWAIT = 8;
   private static final int O_CLOEXEC = 02000000;
@@ -59,6 +60,8 @@ final class FileRangeSyscalls {
           FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle PWRITE =
       handle("pwrite", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG));
+  private static final MethodHandle PREAD =
+      handle("pread", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG));
   private static final MethodHandle CLOSE =
       handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
@@ -122,21 +125,36 @@ final class FileRangeSyscalls {
    *     failed; part of the data may have been written
    */
   static boolean writeDirectly(Path file, long offset, MemorySegment bytes) {
+    return transferDirectly(PWRITE, O_WRONLY, file, offset, bytes);
+  }
+
+  /**
+   * Reads with direct I/O.
+   *
+   * @return false if direct I/O is unsupported, the memory or range is misaligned, the file ends
+   *     within the range, or the read failed; part of the memory may have been overwritten
+   */
+  static boolean readDirectly(Path file, long offset, MemorySegment bytes) {
+    return transferDirectly(PREAD, O_RDONLY, file, offset, bytes);
+  }
+
+  private static boolean transferDirectly(
+      MethodHandle transfer, int accessMode, Path file, long offset, MemorySegment bytes) {
     long length = bytes.byteSize();
     return O_DIRECT.isPresent()
         && bytes.isNative()
         && call(
             file,
-            O_DIRECT.getAsInt(),
-            fd -> (long) PWRITE.invokeExact(fd, bytes, length, offset) == length ? 0 : -1);
+            accessMode | O_DIRECT.getAsInt(),
+            fd -> (long) transfer.invokeExact(fd, bytes, length, offset) == length ? 0 : -1);
   }
 
   private static boolean call(Path file, Syscall syscall) {
-    return call(file, 0, syscall);
+    return call(file, O_WRONLY, syscall);
   }
 
   private static boolean call(Path file, int flags, Syscall syscall) {
-    int fd = open(file, O_WRONLY | flags);
+    int fd = open(file, flags);
     if (fd < 0) {
       return false;
     }
@@ -149,7 +167,7 @@ final class FileRangeSyscalls {
 
   /** Returns a descriptor, or -1. */
   static int openForReading(Path file) {
-    return open(file, 0);
+    return open(file, O_RDONLY);
   }
 
   private static int open(Path file, int flags) {

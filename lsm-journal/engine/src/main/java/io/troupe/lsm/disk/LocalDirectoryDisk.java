@@ -243,6 +243,18 @@ public final class LocalDirectoryDisk implements Disk {
       }
     }
 
+    /** Falls back to a buffered read, which reports any real error. */
+    @Override
+    public int readDirectly(long offset, ByteBuffer target) throws IOException {
+      int bytes = target.remaining();
+      if (channel.isOpen()
+          && FileRangeSyscalls.readDirectly(path, offset, MemorySegment.ofBuffer(target))) {
+        target.position(target.limit());
+        return bytes;
+      }
+      return read(offset, target);
+    }
+
     @Override
     public boolean readCached(long offset, ByteBuffer target) {
       return cached.read(offset, target);

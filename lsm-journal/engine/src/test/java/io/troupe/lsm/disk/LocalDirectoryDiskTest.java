@@ -67,6 +67,25 @@ final class LocalDirectoryDiskTest {
   }
 
   @Test
+  void directReadSeesBufferedWritesAndStopsAtTheEnd() throws IOException {
+    try (DiskFile file = LocalDirectoryDisk.in(dir).create("f")) {
+      ByteBuffer written = pages(2).putLong(4096, 42);
+      file.write(0, written.duplicate());
+      ByteBuffer whole = pages(2);
+      ByteBuffer tooLong = pages(2);
+      ByteBuffer misaligned = pages(1);
+
+      assertThat(file.readDirectly(0, whole)).isEqualTo(8192);
+      assertThat(file.readDirectly(4096, tooLong)).isEqualTo(4096);
+      assertThat(file.readDirectly(1, misaligned)).isEqualTo(4096);
+
+      assertThat(whole.flip()).isEqualTo(written);
+      assertThat(tooLong.flip()).isEqualTo(written.slice(4096, 4096));
+      assertThat(misaligned.flip()).isEqualTo(written.slice(1, 4096));
+    }
+  }
+
+  @Test
   void alignedWritesBypassPageCache() throws IOException {
     assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(dir).type()));
     Path file = Files.createFile(dir.resolve("f"));
