@@ -12,6 +12,10 @@ public final class Progress {
     files.increment();
   }
 
+  public void addFiles(long count) {
+    files.add(count);
+  }
+
   public void addBytes(long count) {
     bytes.add(count);
   }

@@ -3,11 +3,12 @@ package io.troupe.mrc;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileType;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.LatencyRecordingReplyRef;
 import io.troupe.actors.metrics.OperationOutcomeCategory;
-import io.troupe.actors.metrics.OperationStats;
+import io.troupe.actors.metrics.OperationRecorder;
 import io.troupe.actors.metrics.RequestMetricsInterceptor;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.VolumeCommand;
@@ -55,12 +56,22 @@ import org.apache.pekko.actor.typed.Behavior;
 final class MetadataOperationMeter {
   private final ClientOperationMetrics activity;
 
-  MetadataOperationMeter(ClientOperationMetrics activity) {
+  private final VolumeId volume;
+
+  MetadataOperationMeter(ClientOperationMetrics activity, VolumeId volume) {
     this.activity = activity;
+    this.volume = volume;
   }
 
-  Behavior<VolumeCommand> around(Behavior<VolumeCommand> volume) {
-    return RequestMetricsInterceptor.around(volume, VolumeCommand.class, this::meter);
+  private OperationRecorder recorder(FileSystemOperationKind kind) {
+    return (outcome, nanos) -> {
+      activity.stats(kind).record(outcome, nanos);
+      activity.recent().addMetadata(volume, nanos);
+    };
+  }
+
+  Behavior<VolumeCommand> around(Behavior<VolumeCommand> entity) {
+    return RequestMetricsInterceptor.around(entity, VolumeCommand.class, this::meter);
   }
 
   VolumeCommand meter(VolumeCommand command) {
@@ -72,6 +83,10 @@ final class MetadataOperationMeter {
       case Read read -> read(read);
       case Repeatable repeatable -> repeatable(repeatable);
       case Sync(var to) -> new Sync(timed(to, FileSystemOperationKind.SYNC_METADATA));
+      case VolumeCommand.ReportActivity c -> {
+        activity.recent().addClient(volume, c.holder(), c.label(), c.load());
+        yield c;
+      }
       default -> command;
     };
   }
@@ -214,16 +229,16 @@ final class MetadataOperationMeter {
           new SetXattr(inode, name, value, mode, timed(to, FileSystemOperationKind.SETXATTR));
       case RemoveXattr(var inode, var name, var to) ->
           new RemoveXattr(inode, name, timed(to, FileSystemOperationKind.REMOVEXATTR));
-      case Retire retire -> retire;
+      case Retire _, VolumeCommand.TrashChange _ -> command;
     };
   }
 
   private <T> ActorRef<Result<T>> timed(ActorRef<Result<T>> to, FileSystemOperationKind kind) {
-    return new LatencyRecordingReplyRef<>(to, activity.stats(kind));
+    return new LatencyRecordingReplyRef<>(to, recorder(kind));
   }
 
   private <T> ActorRef<Result<List<T>>> timedOpens(ActorRef<Result<List<T>>> to) {
-    OperationStats opens = activity.stats(FileSystemOperationKind.OPEN);
+    OperationRecorder opens = recorder(FileSystemOperationKind.OPEN);
     return new LatencyRecordingReplyRef<>(
         to,
         activity.stats(FileSystemOperationKind.BATCH),
@@ -247,8 +262,7 @@ final class MetadataOperationMeter {
     for (int i = 0; i < changes.size() && first + i <= taken.upTo(); i++) {
       if (changes.get(i) instanceof BufferedMetadataChange.Mutation change) {
         boolean isRefused = taken.refusedFrom() != 0 && first + i >= taken.refusedFrom();
-        activity
-            .stats(kindOf(change))
+        recorder(kindOf(change))
             .record(
                 isRefused ? OperationOutcomeCategory.ERROR : OperationOutcomeCategory.OK, nanos);
       }

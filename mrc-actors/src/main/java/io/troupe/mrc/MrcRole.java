@@ -1,5 +1,6 @@
 package io.troupe.mrc;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.RegisteredVolume;
 import io.troupe.actors.directory.ReplicaSet;
@@ -20,6 +21,7 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.file.FileStateMapping;
 import io.troupe.mrc.file.UnfinishedFileWork;
+import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.SnapshotRecords;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.HashedDirectoryPlacement;
@@ -29,6 +31,7 @@ import io.troupe.mrc.read.StaleReadInterceptor;
 import io.troupe.mrc.snapshot.SnapshotCoordinator;
 import io.troupe.mrc.snapshot.StoredSnapshotReader;
 import io.troupe.mrc.volume.MrcSettings;
+import io.troupe.mrc.volume.SpaceShortage;
 import io.troupe.mrc.volume.VolumeEntity;
 import io.troupe.sharding.ClusterViewCache;
 import io.troupe.sharding.Entities;
@@ -47,6 +50,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -75,6 +79,9 @@ public final class MrcRole {
   /** Far below the time after which an idle entity is passivated. */
   private static final Duration WAKE_INTERVAL = Duration.ofSeconds(5);
 
+  /** Ten minutes, so that an idle volume with trash can still be passivated. */
+  private static final int ROUNDS_PER_TRASH_WAKE = 120;
+
   private static final Logger LOG = LoggerFactory.getLogger(MrcRole.class);
 
   private final ActorSystem<?> system;
@@ -86,6 +93,7 @@ public final class MrcRole {
   private final AtomicReference<@Nullable Entities> entities = new AtomicReference<>();
   private final PartitionReplicationGroups joined = new PartitionReplicationGroups();
   private final ActivePartitionLimit partitionLimit;
+  private final AtomicLong wakeRounds = new AtomicLong();
 
   /** Creates the role. Call {@link #started} once the entities are reachable. */
   public MrcRole(ActorSystem<?> system) {
@@ -111,7 +119,7 @@ public final class MrcRole {
     return List.of(
         new HostedEntitySpec<>(
             ShardedEntityTypes.VOLUME,
-            context -> metered(behaviorOf(ShardedEntityIds.volume(context.getEntityId()))),
+            context -> metered(ShardedEntityIds.volume(context.getEntityId())),
             new VolumeEntity.Stop(),
             NO_PASSIVATION_LIMIT,
             DISPATCHER),
@@ -148,6 +156,7 @@ public final class MrcRole {
             () -> {
               wakeSnapshotCoordinators();
               wakeFiles();
+              wakeTrashPurgers();
             },
             system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER)));
   }
@@ -168,6 +177,30 @@ public final class MrcRole {
           }
         } catch (StoreException e) {
           LOG.debug("partition={} event=file-records-unreadable", partition, e);
+        }
+      }
+    }
+  }
+
+  /** Lets the trash expire, and yield to a full disk, in volumes that no client uses. */
+  private void wakeTrashPurgers() {
+    ClusterView view = dirViewCache.view();
+    if (wakeRounds.incrementAndGet() % ROUNDS_PER_TRASH_WAKE != 0
+        && SpaceShortage.of(view).isSatisfied()) {
+      return;
+    }
+    for (RegisteredVolume volume : view.volumes()) {
+      for (PartitionId partition : volume.partitionIds()) {
+        try {
+          if (isMaster(partition, volume.partitions().get(partition.number()))
+              && new NamespaceReader(partition, new LsmMetadataReader(store, partition))
+                      .trashUsage()
+                      .inodes()
+                  > 0) {
+            entities().tell(dirViewCache.self(), partition, new VolumeEntity.Begin());
+          }
+        } catch (StoreException e) {
+          LOG.debug("partition={} event=trash-unreadable", partition, e);
         }
       }
     }
@@ -239,10 +272,9 @@ public final class MrcRole {
     return known.map(record -> joined.follow(partition, record.isReplicated()));
   }
 
-  private Behavior<VolumeCommand> metered(Behavior<VolumeCommand> volume) {
-    return ClientOperationMetrics.of(system)
-        .map(a -> new MetadataOperationMeter(a).around(volume))
-        .orElse(volume);
+  private Behavior<VolumeCommand> metered(PartitionId partition) {
+    return new MetadataOperationMeter(ClientOperationMetrics.of(system), partition.volume())
+        .around(behaviorOf(partition));
   }
 
   private Behavior<VolumeCommand> behaviorOf(PartitionId partition) {

@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.metrics.FileSystemOperationKind;
 import io.troupe.actors.metrics.LatencyRecordingReplyRef;
@@ -17,12 +18,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.junit.jupiter.api.Test;
 
 final class MetadataOperationMeterTest {
   private final ClientOperationMetrics activity = new ClientOperationMetrics();
-  private final MetadataOperationMeter meter = new MetadataOperationMeter(activity);
+  private final MetadataOperationMeter meter =
+      new MetadataOperationMeter(activity, new VolumeId(new UUID(1, 1)));
 
   @Test
   void countsOnlyProcessedChangesOfWriteBackBatch() {

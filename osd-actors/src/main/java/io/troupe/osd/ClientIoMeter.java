@@ -58,6 +58,9 @@ final class ClientIoMeter {
 
   private void record(ObjectRequest request, OperationOutcomeCategory outcome, long nanos) {
     int bytes = outcome == OperationOutcomeCategory.OK ? request.lengthBytes() : 0;
+    if (outcome == OperationOutcomeCategory.OK) {
+      recordRecent(request, true, nanos);
+    }
     switch (request.kind()) {
       case READ, CACHE -> {
         activity.stats(FileSystemOperationKind.READ).record(outcome, nanos);
@@ -70,6 +73,27 @@ final class ClientIoMeter {
       case PUNCH -> activity.stats(FileSystemOperationKind.PUNCH).record(outcome, nanos);
       case BATCH -> activity.stats(FileSystemOperationKind.BATCH).record(outcome, nanos);
       case SHOW -> {}
+    }
+  }
+
+  /**
+   * Counts a read or write for {@code troupe top}. The master attributes a redirected read to its
+   * file, because the member that serves it sees only a segment.
+   */
+  private void recordRecent(ObjectRequest request, boolean isServed, long nanos) {
+    boolean isWrite = request.kind() == ObjectRequest.Kind.WRITE;
+    if (!isWrite
+        && request.kind() != ObjectRequest.Kind.READ
+        && request.kind() != ObjectRequest.Kind.CACHE) {
+      return;
+    }
+    int read = isWrite ? 0 : request.lengthBytes();
+    int written = isWrite ? request.lengthBytes() : 0;
+    if (isServed) {
+      activity.recent().addData(nanos, read, written);
+    }
+    if (!(request.target() instanceof ObjectTarget.SetStorage)) {
+      activity.recent().addToFile(request.file().whole(), nanos, read, written);
     }
   }
 
@@ -130,6 +154,9 @@ final class ClientIoMeter {
 
     @Override
     public void failed(Errno errno, String detail) {
+      if (errno == Errno.EREMOTE && !hasEnded) {
+        recordRecent(request, false, System.nanoTime() - startNanos);
+      }
       end(OperationOutcomeCategory.of(errno));
       client.failed(errno, detail);
     }

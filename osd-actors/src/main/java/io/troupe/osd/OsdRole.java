@@ -108,7 +108,7 @@ public final class OsdRole implements AutoCloseable {
   private final ReadLoadBalancer readBalancer;
   private final ObjectStoreWithLeadership ownStore;
   private final LongAdder clientRequests = new LongAdder();
-  private final Optional<ClientIoMeter> meter;
+  private final ClientIoMeter meter;
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable ObjectStreamServer server;
   private volatile @Nullable ReplicaSetHost sets;
@@ -135,7 +135,7 @@ public final class OsdRole implements AutoCloseable {
       DrainedCacheMarker drainedCache) {
     this.system = system;
     this.drainedCache = drainedCache;
-    this.meter = ClientOperationMetrics.of(system).map(ClientIoMeter::new);
+    this.meter = new ClientIoMeter(ClientOperationMetrics.of(system));
     this.objects = objects;
     this.osd = osd;
     this.settings = settings;
@@ -204,7 +204,7 @@ public final class OsdRole implements AutoCloseable {
                   () -> new CopyRangeInterceptor(id.file()),
                   replica(
                       id, self -> context.getShard().tell(new ClusterSharding.Passivate<>(self))));
-          return meter.isEmpty() ? entity : meter.get().around(id.file(), entity);
+          return meter.around(id.file(), entity);
         },
         new ReplicaEntity.Stop(),
         settings.maxActive(),
@@ -418,8 +418,7 @@ public final class OsdRole implements AutoCloseable {
               if (request instanceof ObjectRequest.CacheCall) {
                 dispatchCacheRequest(task, entities);
               } else {
-                dispatch(
-                    meter.isEmpty() ? task : meter.get().meter(task), entities, capabilityVerifier);
+                dispatch(meter.meter(task), entities, capabilityVerifier);
               }
             });
     server = started;
@@ -442,9 +441,7 @@ public final class OsdRole implements AutoCloseable {
       entities.tellHere(
           ownerOf(request),
           request.file(),
-          meter.isPresent() && decoded.get() instanceof CacheRequest.Fetch
-              ? meter.get().meter(copy)
-              : copy);
+          decoded.get() instanceof CacheRequest.Fetch ? meter.meter(copy) : copy);
     } else if (running.isPresent()) {
       running.get().tell(request, decoded.get(), task.responder());
     } else {

@@ -88,6 +88,14 @@ public record AuditEntry(
               Target.of(c.inode()),
               new Target(c.newParent(), c.newName()),
               c.replaces().isPresent() ? "replace" : "");
+      case VolumeCommand.Restore c ->
+          between(
+              by,
+              Action.LINK,
+              Target.of(c.inode()),
+              new Target(c.directory(), c.name()),
+              "restore");
+      case VolumeCommand.PurgeTrash c -> onInode(by, Action.UNLINK, c.inode(), "purge");
       case VolumeCommand.Rename c ->
           between(
               by,

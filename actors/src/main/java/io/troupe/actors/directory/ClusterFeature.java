@@ -64,7 +64,11 @@ public enum ClusterFeature {
    * Conditional links and removals, and listings by name, whose index an older master would not
    * maintain.
    */
-  OBJECT_ACCESS(ProtocolVersions.RELEASE_0_4);
+  OBJECT_ACCESS(ProtocolVersions.RELEASE_0_4),
+  /** The trash, which an older master would neither fill nor respect. */
+  TRASH(ProtocolVersions.RELEASE_0_4),
+  /** The requests for a node's activity and for the sums of a directory. */
+  USAGE_REPORTS(ProtocolVersions.RELEASE_0_4);
 
   private final int firstProtocol;
 

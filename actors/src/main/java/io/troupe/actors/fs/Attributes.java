@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * @param rdev device number of a device node, in the kernel's encoding; otherwise 0
  * @param sizeBytes length of a file or of a symlink's target; 0 for directories
  * @param truncateEpoch counts the file's truncates. A size with a higher epoch is newer; within an
- *     epoch the larger size is newer
+ *     epoch the larger size is newer. For a directory, it counts the restores from the trash
  * @param btime creation time; empty for inodes created by an older release
  * @param trees roots of the enclosing subtrees (directories with a quota or restricted key),
  *     possibly including this inode; ascending

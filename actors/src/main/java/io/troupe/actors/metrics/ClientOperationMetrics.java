@@ -1,12 +1,10 @@
 package io.troupe.actors.metrics;
 
-import com.typesafe.config.Config;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,11 +18,11 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * endpoint reads them.
  */
 public final class ClientOperationMetrics implements Extension {
-  private static final String SETTING = "troupe.node.metrics";
   private static final Id ID = new Id();
 
   private final Map<FileSystemOperationKind, OperationStats> operations =
       new EnumMap<>(FileSystemOperationKind.class);
+  private final RecentNodeActivity recent = new RecentNodeActivity(System::nanoTime);
   private final LongAdder readBytes = new LongAdder();
   private final LongAdder writtenBytes = new LongAdder();
   private final Map<PartitionId, Set<ActorRef<SessionEvent>>> sessions = new ConcurrentHashMap<>();
@@ -35,12 +33,12 @@ public final class ClientOperationMetrics implements Extension {
     }
   }
 
-  /** Empty if the node serves no metrics, and therefore measures nothing. */
-  public static Optional<ClientOperationMetrics> of(ActorSystem<?> system) {
-    Config config = system.settings().config();
-    return config.hasPath(SETTING) && !config.getString(SETTING).isEmpty()
-        ? Optional.of(ID.apply(system))
-        : Optional.empty();
+  public static ClientOperationMetrics of(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  public RecentNodeActivity recent() {
+    return recent;
   }
 
   public OperationStats stats(FileSystemOperationKind kind) {

@@ -13,19 +13,19 @@ public final class LatencyRecordingReplyRef<T> implements ActorRef<Result<T>> {
   private static final long serialVersionUID = 1;
 
   private final ActorRef<Result<T>> target;
-  private final OperationStats stats;
+  private final OperationRecorder stats;
   private final ObjLongConsumer<T> onSuccess;
   private final long startNanos = System.nanoTime();
 
   /** Starts the clock. {@code onSuccess} gets the value and the latency in nanoseconds. */
   public LatencyRecordingReplyRef(
-      ActorRef<Result<T>> target, OperationStats stats, ObjLongConsumer<T> onSuccess) {
+      ActorRef<Result<T>> target, OperationRecorder stats, ObjLongConsumer<T> onSuccess) {
     this.target = target instanceof LatencyRecordingReplyRef<T> earlier ? earlier.target : target;
     this.stats = stats;
     this.onSuccess = onSuccess;
   }
 
-  public LatencyRecordingReplyRef(ActorRef<Result<T>> target, OperationStats stats) {
+  public LatencyRecordingReplyRef(ActorRef<Result<T>> target, OperationRecorder stats) {
     this(target, stats, (value, nanos) -> {});
   }
 

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * The outcomes and latencies of one kind of operation. Thread-safe; recording does not allocate.
  */
-public final class OperationStats {
+public final class OperationStats implements OperationRecorder {
   private static final double[] BOUNDS_SECONDS = {
     0.0001, 0.0005, 0.002, 0.01, 0.05, 0.25, 1, 5, 30, Double.POSITIVE_INFINITY
   };
@@ -26,6 +26,7 @@ public final class OperationStats {
     }
   }
 
+  @Override
   public void record(OperationOutcomeCategory outcome, long nanos) {
     double seconds = nanos / 1e9;
     int bucket = 0;

@@ -11,6 +11,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.trash.TrashEntry;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.DentryPrecondition;
@@ -47,6 +48,16 @@ public record NamespaceChangeAuthorizer(
     default CompletionStage<Result<InodePermissions>> findForSizeReport(
         UserIdentity identity, long inode) {
       return find(identity, inode, Name.NONE);
+    }
+
+    /** Returns a lookup that also finds the directories in the trash. */
+    default InodeLookup withTrash() {
+      return this;
+    }
+
+    /** Looks up an entry of the trash, without any check. */
+    default CompletionStage<Result<TrashEntry>> findTrashEntry(long directory, long removedMicros) {
+      return AsyncResultCombinators.denied("the trash is not accessible");
     }
   }
 
@@ -128,6 +139,7 @@ public record NamespaceChangeAuthorizer(
               c,
               deniedXattr(c.name()),
               file -> PosixPermissions.mayChangeXattr(identity, file, c.name(), true));
+      case VolumeCommand.TrashChange c -> changeTrash(identity, c);
       case VolumeCommand.Retire c -> AsyncResultCombinators.denied("");
     };
   }
@@ -296,6 +308,21 @@ public record NamespaceChangeAuthorizer(
                             && !PosixPermissions.isPrivilegedFor(identity, file.attributes()),
                         new AuthorizedChange(c, observed),
                         Errno.EPERM)));
+  }
+
+  private CompletionStage<Result<AuthorizedChange>> changeTrash(
+      UserIdentity identity, VolumeCommand.TrashChange c) {
+    return AsyncResultCombinators.then(
+        new NamespaceChangeAuthorizer(grant, uid, inodeLookup.withTrash())
+            .checkWritable(identity, c.directory(), Name.NONE),
+        _ ->
+            AsyncResultCombinators.then(
+                inodeLookup.findTrashEntry(c.directory(), c.removedMicros()),
+                entry ->
+                    AsyncResultCombinators.okIf(
+                        entry.belongsTo(identity),
+                        new AuthorizedChange(c, List.of()),
+                        Errno.EACCES)));
   }
 
   private CompletionStage<Result<AuthorizedChange>> rename(

@@ -7,6 +7,8 @@ import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.trash.TrashEntry;
+import io.troupe.actors.trash.TrashPage;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.CreateFileReply;
@@ -105,6 +107,8 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
               p.parent(),
               p.last(),
               p.next());
+      case TrashPage p ->
+          new TrashPage(p.entries().stream().map(this::toClient).toList(), p.next());
       default -> value;
     };
   }
@@ -112,6 +116,16 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
   /** The owner that the client sees for an owner in the cluster. */
   public Caller ownerToClient(Caller owner) {
     return new Caller(toClient(uids, owner.uid()), toClient(gids, owner.gid()), owner.masked());
+  }
+
+  private TrashEntry toClient(TrashEntry e) {
+    return new TrashEntry(
+        e.name(),
+        e.inode(),
+        e.removedMicros(),
+        toClient(uids, e.directoryOwner()),
+        e.directoryMtime(),
+        e.attributes().map(this::toClient));
   }
 
   private Attributes toClient(Attributes a) {

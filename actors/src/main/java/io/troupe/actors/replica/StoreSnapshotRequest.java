@@ -3,6 +3,7 @@ package io.troupe.actors.replica;
 import io.troupe.actors.ask.RequestWithErrorReply;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.snapshot.SnapshotSet;
 import java.util.List;
 import java.util.Optional;
@@ -92,8 +93,13 @@ public sealed interface StoreSnapshotRequest extends RequestWithErrorReply {
   record Measure(Optional<byte[]> position, ActorRef<Result<Measured>> replyTo)
       implements StoreSnapshotRequest {}
 
-  /** A page of sizes, with the position of the next page unless it is the last. */
-  record Measured(List<ExclusiveBytes> sizes, Optional<byte[]> next) {
+  /**
+   * A page of sizes, with the position of the next page unless it is the last.
+   *
+   * @param heldBytes what snapshots need and no live file does, whether or not they share it
+   */
+  record Measured(
+      List<ExclusiveBytes> sizes, Optional<byte[]> next, @AddedInLaterRelease long heldBytes) {
     public Measured {
       sizes = List.copyOf(sizes);
     }

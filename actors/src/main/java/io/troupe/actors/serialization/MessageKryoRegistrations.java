@@ -68,6 +68,8 @@ import io.troupe.actors.locks.FileLockReply;
 import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
+import io.troupe.actors.metrics.Load;
+import io.troupe.actors.metrics.NodeActivity;
 import io.troupe.actors.notice.Notice;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.policy.PolicyKind;
@@ -109,6 +111,10 @@ import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
+import io.troupe.actors.trash.TrashEntry;
+import io.troupe.actors.trash.TrashPage;
+import io.troupe.actors.trash.TrashRequest;
+import io.troupe.actors.trash.TrashUsage;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.BufferedMetadataChange;
@@ -116,6 +122,7 @@ import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.DirectoryUsagePage;
 import io.troupe.actors.volume.FileLocationUpdateAck;
 import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.InodeNameLookupResult;
@@ -545,6 +552,32 @@ public final class MessageKryoRegistrations implements KryoRegistrations {
         PartSplit.class,
         BufferedMetadataChange.AddXattr.class,
         BufferedMetadataChange.SetSizeMark.class,
-        ExpectedInode.class);
+        ExpectedInode.class,
+        VolumeCommand.Trash.class,
+        VolumeCommand.Restore.class,
+        VolumeCommand.PurgeTrash.class,
+        TrashRequest.SetRetention.class,
+        TrashRequest.GetUsage.class,
+        TrashRequest.ListEntries.class,
+        TrashRequest.Describe.class,
+        TrashRequest.PurgeInode.class,
+        TrashRequest.GetProtection.class,
+        TrashEntry.class,
+        TrashPage.class,
+        TrashUsage.class,
+        TransactionParticipantOperation.AddToTrash.class,
+        TransactionParticipantOperation.TakeFromTrash.class,
+        TransactionParticipantOperation.Relink.class,
+        VolumeCommand.SumDirectory.class,
+        DirectoryUsagePage.class,
+        DirectoryUsagePage.StoreBytes.class,
+        DirectoryUsagePage.Entry.class,
+        VolumeCommand.ReportActivity.class,
+        Load.class,
+        NodeActivity.class,
+        NodeActivity.OfVolume.class,
+        NodeActivity.OfFile.class,
+        NodeActivity.OfClient.class,
+        NodeActivity.Client.class);
   }
 }

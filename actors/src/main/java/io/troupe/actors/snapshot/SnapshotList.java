@@ -3,7 +3,9 @@ package io.troupe.actors.snapshot;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The snapshots of a volume.
@@ -27,5 +29,19 @@ public record SnapshotList(
   /** Finds a snapshot by its name. */
   public Optional<SnapshotInfo> named(String name) {
     return snapshots.stream().filter(s -> s.name().equals(name)).findAny();
+  }
+
+  /**
+   * Returns the snapshot of each repository's last backup. A backup removes the oldest snapshot of
+   * its repository only when it has stored all files. That snapshot therefore belongs to the last
+   * such backup, or else to the first attempt.
+   */
+  public Map<String, SnapshotInfo> lastBackups() {
+    Map<String, SnapshotInfo> oldest = new TreeMap<>();
+    for (SnapshotInfo snapshot : snapshots) {
+      BackupSnapshotName.of(snapshot)
+          .ifPresent(name -> oldest.putIfAbsent(name.repository(), snapshot));
+    }
+    return oldest;
   }
 }

@@ -126,6 +126,43 @@ public sealed interface TransactionParticipantOperation {
   }
 
   /**
+   * Puts a name into the trash. It precedes the {@link Entry} that removes or replaces the name.
+   */
+  record AddToTrash(long directory, Name name, long inode)
+      implements TransactionParticipantOperation {
+    @Override
+    public int partition() {
+      return PartitionId.numberOf(directory);
+    }
+  }
+
+  /** Deletes the trash entry of a name that is restored. */
+  record TakeFromTrash(long directory, long removedMicros, long inode)
+      implements TransactionParticipantOperation {
+    @Override
+    public int partition() {
+      return PartitionId.numberOf(directory);
+    }
+  }
+
+  /**
+   * Counts the restored name of an inode, which leaves the trash if it is there.
+   *
+   * @param trees the subtrees of the directory
+   */
+  record Relink(long inode, long directory, List<Long> trees)
+      implements TransactionParticipantOperation {
+    public Relink {
+      trees = List.copyOf(trees);
+    }
+
+    @Override
+    public int partition() {
+      return PartitionId.numberOf(inode);
+    }
+  }
+
+  /**
    * Updates an inode that is renamed.
    *
    * @param parent the new parent directory

@@ -137,7 +137,10 @@ public sealed interface SnapshotRequest extends RequestWithErrorReply {
 
   // ---- between nodes
 
-  /** Describes a deleted file whose data remains for a snapshot, so that it can be migrated. */
+  /**
+   * Describes a file whose data remains for a snapshot or the trash, so that it can be migrated. It
+   * also finds a file that has just been restored.
+   */
   record DescribeRetained(long inode, ActorRef<Result<AttributesAndLayout>> replyTo)
       implements SnapshotRequest {}
 

@@ -24,6 +24,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.locks.FileLockReply;
 import io.troupe.actors.locks.FileLockRequest;
 import io.troupe.actors.locks.Lock;
+import io.troupe.actors.metrics.Load;
 import io.troupe.actors.notice.Notices;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
@@ -42,6 +43,7 @@ import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
+import io.troupe.actors.trash.TrashRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -337,6 +339,34 @@ public sealed interface VolumeCommand {
       return request.replyTo();
     }
   }
+
+  // ---- trash and usage
+
+  /** See {@link TrashRequest}. */
+  record Trash(TrashRequest request) implements Asked {
+    @Override
+    public ActorRef<? extends Result<?>> replyTo() {
+      return request.replyTo();
+    }
+  }
+
+  /**
+   * Sums a page of a directory's entries. Needs {@link
+   * io.troupe.actors.directory.ClusterFeature#USAGE_REPORTS}.
+   *
+   * @param afterCookie 0 to start
+   */
+  record SumDirectory(long inode, long afterCookie, ActorRef<Result<DirectoryUsagePage>> replyTo)
+      implements Asked {}
+
+  /**
+   * Tells the first partition's node what a client has done since its last report. Needs {@link
+   * io.troupe.actors.directory.ClusterFeature#USAGE_REPORTS}.
+   *
+   * @param holder as in {@link RenewTerm}, like the label
+   */
+  record ReportActivity(long holder, String label, Load load, ActorRef<Result<Done>> replyTo)
+      implements Asked {}
 
   // ---- delegations
 
@@ -892,6 +922,28 @@ public sealed interface VolumeCommand {
    * partition with the root directory; ENOTEMPTY if that has entries.
    */
   record Retire(ActorRef<Result<Done>> replyTo) implements Change {}
+
+  /** A change of one {@link io.troupe.actors.trash.TrashEntry}; ENOENT if that does not exist. */
+  sealed interface TrashChange extends Change {
+    long directory();
+
+    long removedMicros();
+
+    long inode();
+  }
+
+  /** Gives the entry's inode a name in the same directory again; EEXIST if the name is in use. */
+  record Restore(
+      long directory,
+      long removedMicros,
+      long inode,
+      Name name,
+      ActorRef<Result<Attributes>> replyTo)
+      implements TrashChange {}
+
+  /** Deletes the entry, and its inode unless that has a name. */
+  record PurgeTrash(long directory, long removedMicros, long inode, ActorRef<Result<Done>> replyTo)
+      implements TrashChange {}
 
   // ---- from File entities
 

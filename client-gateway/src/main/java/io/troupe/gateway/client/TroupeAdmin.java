@@ -28,6 +28,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.metrics.NodeActivity;
 import io.troupe.actors.policy.PolicyKind;
 import io.troupe.actors.replica.CodingStatus;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -263,6 +264,24 @@ public final class TroupeAdmin implements AutoCloseable {
   @InternalApi
   public CompletionStage<List<VolumeId>> volumesIn(OsdId store) {
     return unwrap(coding.volumesIn(store));
+  }
+
+  /**
+   * Returns the requests about one volume.
+   *
+   * @param timeout how long each is retried before it fails with EIO
+   */
+  @InternalApi
+  public VolumeAdmin volume(VolumeId volume, Duration timeout) {
+    return new VolumeAdmin(cluster, volume, new RetryExecutor(Timer.ofCommonPool(clock), timeout));
+  }
+
+  /** Asks a node what its clients are doing. The key must be unrestricted. */
+  @InternalApi
+  public CompletionStage<Result<NodeActivity>> activity(NodeId node) {
+    return ClusterFeature.USAGE_REPORTS.isEnabled(cluster.view())
+        ? cluster.askActivity(node)
+        : UpgradeRequired.refusal();
   }
 
   private <T> CompletionStage<T> askMrc(

@@ -294,6 +294,7 @@ public final class TroupeClient implements AutoCloseable {
       stopVolume(fs, !removed);
     } else if (open.containsKey(fs)) {
       fs.report();
+      fs.reportActivity();
     }
     for (ReplacedSession replaced : List.copyOf(replacedSessions)) {
       if (replaced.fs().equals(fs) && (!open.containsKey(fs) || fs.hasToldOpens())) {

@@ -569,7 +569,7 @@ final class DelegatedMetadataCache {
       }
       case VolumeCommand.SetXattr c -> addInode(change, c.inode());
       case VolumeCommand.RemoveXattr c -> addInode(change, c.inode());
-      case VolumeCommand.Retire c -> {}
+      case VolumeCommand.Retire _, VolumeCommand.TrashChange _ -> {} // no holder sends these
     }
     return register(change);
   }

@@ -49,7 +49,7 @@ record MetadataCacheUpdate(
                   .filter(file -> ((Attributes) reply).truncateEpoch() == c.truncateEpoch()));
       case VolumeCommand.SetXattr c -> names(List.of());
       case VolumeCommand.RemoveXattr c -> names(List.of());
-      case VolumeCommand.Retire c -> names(List.of());
+      case VolumeCommand.Retire _, VolumeCommand.TrashChange _ -> names(List.of());
     };
   }
 

@@ -90,6 +90,7 @@ final class ClientVolumeComponents {
   final LostLockIoGuard fence;
   final FileFlusher flush;
   final DelegationClient holder;
+  final ClientActivityReporter activity = new ClientActivityReporter();
   final CrossMountCoherenceGuard coherence;
   final ServerSideCopyClient copies;
   final MetadataWriteBack metadataWriteBack;

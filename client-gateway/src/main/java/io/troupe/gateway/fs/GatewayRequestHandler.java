@@ -37,7 +37,7 @@ record GatewayRequestHandler(
     implements VolumeGatewayActor.Handler {
   @Override
   public <T> CompletionStage<Result<T>> start(GatewayRequest<T> request) {
-    return typed(
+    CompletionStage<?> reply =
         switch (request) {
           case GatewayRequest.InodeRead<?> r -> readInode(r);
           case GatewayRequest.InodeChange<?> r -> changeInode(r);
@@ -46,7 +46,9 @@ record GatewayRequestHandler(
           case GatewayRequest.Sync r -> sync(r);
           case GatewayRequest.Control<?> r -> control(r);
           case GatewayRequest.Locking<?> r -> lock(parts.locks, r);
-        });
+        };
+    parts.activity.count(request, reply);
+    return typed(reply);
   }
 
   @Override

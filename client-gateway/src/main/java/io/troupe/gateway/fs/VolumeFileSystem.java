@@ -256,6 +256,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return parts.quiesce;
   }
 
+  /** Reports the calls since the last report. Call it about once a second, in the gateway actor. */
+  public void reportActivity() {
+    parts.activity.report(cluster, volume, parts.holder.id());
+  }
+
   /** Returns access to the volume's change feeds. */
   public Feeds feeds() {
     return new Feeds(volume, cluster, parts.mrc);

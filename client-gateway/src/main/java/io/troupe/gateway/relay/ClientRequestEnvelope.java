@@ -9,6 +9,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.metrics.NodeActivity;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.schema.AddedInLaterRelease;
 import io.troupe.actors.schema.KryoSerializable;
@@ -46,6 +47,12 @@ public sealed interface ClientRequestEnvelope extends KryoSerializable {
 
   /** To the DIR. */
   record ToDirectory(DirServiceCommand command) implements ClientRequestEnvelope {}
+
+  /**
+   * To the node that receives it. Needs {@link
+   * io.troupe.actors.directory.ClusterFeature#USAGE_REPORTS}.
+   */
+  record GetActivity(ActorRef<Result<NodeActivity>> replyTo) implements ClientRequestEnvelope {}
 
   /** A request that the node's gate handles itself. */
   sealed interface ToGate extends ClientRequestEnvelope {}

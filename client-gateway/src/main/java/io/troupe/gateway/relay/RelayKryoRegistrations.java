@@ -16,6 +16,7 @@ public final class RelayKryoRegistrations implements KryoRegistrations {
         ClientReplyEnvelope.class,
         ClientRequestEnvelope.Use.class,
         ClientRequestEnvelope.Stay.class,
-        SessionEventEnvelope.class);
+        SessionEventEnvelope.class,
+        ClientRequestEnvelope.GetActivity.class);
   }
 }

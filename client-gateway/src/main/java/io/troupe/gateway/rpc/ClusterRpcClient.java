@@ -17,6 +17,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.metrics.NodeActivity;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
@@ -63,6 +64,11 @@ public interface ClusterRpcClient {
 
   <T> CompletionStage<Result<T>> askDirectory(
       Function<ActorRef<Result<T>>, DirServiceCommand> command);
+
+  /** Asks a node what its clients are doing. */
+  default CompletionStage<Result<NodeActivity>> askActivity(NodeId node) {
+    return unreachable(Errno.EOPNOTSUPP, "a client inside a node cannot ask for activity");
+  }
 
   /** Returns the node of an OSD, or the presumed master of a replica set. */
   default Optional<NodeId> nodeOf(OsdId osd) {

@@ -14,6 +14,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.metrics.NodeActivity;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
@@ -147,6 +148,17 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             Errno.EAGAIN,
             "MRC " + node,
             List.of(node));
+  }
+
+  @Override
+  public CompletionStage<Result<NodeActivity>> askActivity(NodeId node) {
+    return askForResult(
+        node,
+        ClientRequestEnvelope.GetActivity::new,
+        attemptTimeout,
+        Errno.EAGAIN,
+        "node " + node,
+        List.of(node));
   }
 
   @Override

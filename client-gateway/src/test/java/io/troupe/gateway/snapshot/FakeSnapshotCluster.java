@@ -235,7 +235,8 @@ final class FakeSnapshotCluster extends StubClusterRpcClient implements ObjectIo
                   page(changed, c.position()).stream()
                       .map(bytes -> new StoreSnapshotRequest.ExclusiveBytes(1, bytes))
                       .toList(),
-                  next(changed, c.position())));
+                  next(changed, c.position()),
+                  0));
       case ReplicaCommand.FindSnapshotExtents c ->
           reply(
               changed.stream()

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
+import io.troupe.fuse.libc.MountSyscalls;
 import io.troupe.fuse.mount.UnmountFlush;
 import io.troupe.fuse.protocol.FuseXattrRequest;
 import io.troupe.fuse.transport.FuseRequest;
@@ -28,6 +29,8 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
           session.fs().describe(r.nodeId()),
           (request, text) ->
               FuseReplyWriter.xattr(request, text.getBytes(StandardCharsets.UTF_8), capacity));
+    } else if (name.equals(XattrNames.ACTIVITY)) {
+      activity(r, capacity);
     } else if (name.equals(XattrNames.FLUSH)) {
       r.replyWhenDone(
           session.syncer().syncForUnmount().thenApply(Result::ok),
@@ -101,5 +104,15 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
                       .withFallback(inode, found, removedInode -> Result.failed(Errno.ENODATA));
                 }),
         (request, value) -> FuseReplyWriter.xattr(request, value, capacity));
+  }
+
+  /** Other users must not learn what each process does. */
+  private static void activity(FuseRequest r, int capacity) {
+    if (r.uid() == 0 || r.uid() == MountSyscalls.effectiveUser()) {
+      FuseReplyWriter.xattr(
+          r, r.mountActivity().encode().getBytes(StandardCharsets.UTF_8), capacity);
+    } else {
+      r.fail(Errno.EACCES);
+    }
   }
 }

@@ -61,7 +61,10 @@ final class FuseReplyWriter {
             ? validity(session, r, found, true)
             : KernelCacheTimeout.NONE);
     FuseEntryReply.renumber(r.memory(), at, session.notifier().roots());
-    FuseEntryReply.setGeneration(r.memory(), at, session.fs().generation(a.inode()));
+    // The kernel never revives a directory that it has removed, so a restored one must look new.
+    long restores = a.isDirectory() ? a.truncateEpoch() : 0;
+    FuseEntryReply.setGeneration(
+        r.memory(), at, session.fs().generation(a.inode()) + (restores << Integer.SIZE));
   }
 
   /**

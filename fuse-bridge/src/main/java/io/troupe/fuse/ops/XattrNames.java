@@ -7,6 +7,7 @@ import io.troupe.fuse.mount.UnmountFlush;
 import io.troupe.fuse.takeover.MountProcessId;
 import io.troupe.fuse.takeover.RemountProtocol;
 import io.troupe.fuse.transport.FuseRequest;
+import io.troupe.fuse.transport.MountActivity;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -19,6 +20,9 @@ import java.util.List;
 final class XattrNames {
   /** The attribute that {@code troupe info} prints. */
   static final Name INFO = Name.of("user.troupe.info");
+
+  /** See {@link MountActivity}. */
+  static final Name ACTIVITY = Name.of("user." + MountActivity.ATTRIBUTE);
 
   /** See {@link MountProcessId}. */
   static final Name SERVER = Name.of("user." + MountProcessId.ATTRIBUTE);
@@ -79,7 +83,11 @@ final class XattrNames {
    */
   static Name readForChange(FuseRequest r, int offset) {
     Name name = read(r, offset);
-    if (name.equals(INFO) || name.equals(SERVER) || name.equals(FLUSH) || isRemount(name)) {
+    if (name.equals(INFO)
+        || name.equals(ACTIVITY)
+        || name.equals(SERVER)
+        || name.equals(FLUSH)
+        || isRemount(name)) {
       throw new FsException(Errno.EPERM, "");
     }
     return name;

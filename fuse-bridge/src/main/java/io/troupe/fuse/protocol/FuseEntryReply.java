@@ -11,7 +11,7 @@ import java.lang.foreign.MemorySegment;
  *   | nodeid | generation | entry valid | attr valid | entry valid ns | attr valid ns | attr |
  * </pre>
  *
- * The generation is 0 for live inodes, whose numbers are never reused.
+ * Live inode numbers are never reused, so their generation is 0, unless a directory was restored.
  */
 public final class FuseEntryReply {
   public static final int BYTES = 40 + FuseAttr.BYTES;

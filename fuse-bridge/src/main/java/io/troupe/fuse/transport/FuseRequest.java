@@ -56,6 +56,9 @@ public final class FuseRequest {
   private static final int START = REPLY_BODY - FuseRequestHeader.BYTES - FuseWriteRequest.BYTES;
   private static final int REPLY = REPLY_BODY - FuseReplyHeader.BYTES;
 
+  /** The request header and {@code fuse_write_in}. */
+  private static final int WRITE_HEADERS_BYTES = FuseRequestHeader.BYTES + 40;
+
   /** Includes the header. Large enough to write most small files in one request. */
   private static final int MAX_INLINE_WRITE_BYTES = 128 << 10;
 
@@ -332,7 +335,15 @@ public final class FuseRequest {
     }
     whenReplied.run();
     pool.slowRequests().replied(opcode, nodeId(), -error, receivedNanos);
+    long dataBytes =
+        opcode == FuseOpcode.WRITE && error == 0 ? length - WRITE_HEADERS_BYTES : bodyBytes;
+    pool.activity().add(opcode, pid(), nodeId, dataBytes, receivedNanos, pool.slowRequests().now());
     return r == 0;
+  }
+
+  /** Returns the recent requests of the mount that has received this one. */
+  public MountActivity.Report mountActivity() {
+    return pool.activity().report(pool.slowRequests().now());
   }
 
   // ---- the pool's side

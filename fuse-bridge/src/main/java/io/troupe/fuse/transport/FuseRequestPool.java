@@ -30,6 +30,7 @@ public final class FuseRequestPool implements AutoCloseable {
       (int) Math.min(1024, Runtime.getRuntime().maxMemory() / FuseRequest.MAX_PAYLOAD_BYTES);
 
   private final Arena arena = Arena.ofShared();
+  private final MountActivity activity = new MountActivity();
   private final SlowRequestLog slowRequests = new SlowRequestLog();
   private final int limit;
   private final long stalledAfterNanos;
@@ -54,6 +55,10 @@ public final class FuseRequestPool implements AutoCloseable {
           .push(new FuseRequest(this, MmapAllocator.map(FuseRequest.MEMORY_BYTES, arena)));
     }
     active.addAll(free);
+  }
+
+  MountActivity activity() {
+    return activity;
   }
 
   SlowRequestLog slowRequests() {

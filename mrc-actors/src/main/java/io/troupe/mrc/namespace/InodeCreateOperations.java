@@ -233,7 +233,7 @@ public record InodeCreateOperations(
   }
 
   /** Returns the directory if the name is valid and unused in it. */
-  private Result<InodeRecord> checkNewName(long parent, Name name) {
+  Result<InodeRecord> checkNewName(long parent, Name name) {
     Result<InodeRecord> directory = NamespaceReader.directory(tree, parent);
     if (directory instanceof Result.Ok<InodeRecord>) {
       if (name.length() > Name.MAX_BYTES) {
@@ -358,7 +358,7 @@ public record InodeCreateOperations(
     }
     tree.retargetEntry(parent, old.entry(), inode);
     InodeRecord linked = addLink(tree, r, parent, trees, now);
-    unlinks.dropLink(old.inode(), parent, trees);
+    unlinks.removed(old.directory(), name, old.inode());
     tree.put(old.directory().touched(0, now));
     return Result.ok(linked.attributes());
   }

@@ -96,6 +96,11 @@ record InodeRecord(
     return attributes.isDirectory();
   }
 
+  /** Returns the size of a regular file, and otherwise 0. */
+  long fileBytes() {
+    return attributes.isRegular() ? attributes.sizeBytes() : 0;
+  }
+
   AttributesAndLayout describe() {
     return new AttributesAndLayout(
             attributes,

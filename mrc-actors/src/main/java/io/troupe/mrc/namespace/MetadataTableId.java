@@ -45,13 +45,15 @@ public enum MetadataTableId {
   /** volume, partition, snapshot, table, key → nothing: the versions by snapshot. */
   CHANGED("mrc.changed"),
   /**
-   * volume, inode → a deleted inode that a snapshot has, with the current location of its data. The
-   * value is empty unless it is a regular file. Its extended attributes stay in place, because one
-   * commit could not move them all.
+   * volume, inode → a deleted inode that a snapshot or the trash has, with the current location of
+   * its data. Before format 6, the value is empty unless it is a regular file. Its extended
+   * attributes stay in place, because one commit could not move them all.
    */
   RETAINED("mrc.retained"),
   /** volume, directory, optional name → see {@link NameIndex}. */
-  NAME("mrc.name");
+  NAME("mrc.name"),
+  /** volume, partition, kind, … → see {@link TrashRecords}. */
+  TRASH("mrc.trash");
 
   private final String index;
 

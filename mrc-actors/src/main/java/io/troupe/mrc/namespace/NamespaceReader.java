@@ -19,10 +19,13 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
+import io.troupe.actors.trash.TrashPage;
+import io.troupe.actors.trash.TrashUsage;
 import io.troupe.actors.volume.AttributeUpdateRules;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.DentryScanPage;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.DirectoryUsagePage;
 import io.troupe.actors.volume.FileScanPage;
 import io.troupe.actors.volume.InodeNameLookupResult;
 import io.troupe.actors.volume.LostAndFoundDirectory;
@@ -118,9 +121,9 @@ public final class NamespaceReader {
     return existing(tables, inode).map(InodeRecord::describe);
   }
 
-  /** Describes an inode that exists, or that a snapshot retains. */
+  /** Describes an inode that exists, or that a snapshot or the trash retains. */
   public Optional<AttributesAndLayout> describeStored(long inode) {
-    return tables.inode(inode).or(() -> tables.retained(inode)).map(InodeRecord::describe);
+    return inSnapshot(t -> t.inode(inode).or(() -> t.retained(inode)).map(InodeRecord::describe));
   }
 
   /** Returns the largest size that a file has now or in any snapshot. */
@@ -143,10 +146,7 @@ public final class NamespaceReader {
 
   /** See {@link io.troupe.actors.volume.SnapshotRequest.DescribeRetained}. */
   public Result<AttributesAndLayout> describeRetained(long inode) {
-    return tables
-        .retained(inode)
-        .map(r -> Result.ok(r.describe()))
-        .orElse(Result.failed(Errno.ENOENT));
+    return describeStored(inode).map(Result::ok).orElse(Result.failed(Errno.ENOENT));
   }
 
   /** Lists a directory. An entry that refers to another partition has only its inode number. */
@@ -345,6 +345,48 @@ public final class NamespaceReader {
         .orElseGet(() -> Result.failed(Errno.ENOENT, "no inode " + inode));
   }
 
+  /** See {@link io.troupe.actors.volume.VolumeCommand.SumDirectory}. */
+  public Result<DirectoryUsagePage> sumDirectory(long inode, long afterCookie) {
+    return inSnapshot(
+        t -> directory(t, inode).map(_ -> new DirectoryUsageReader(t).sum(inode, afterCookie)));
+  }
+
+  public TrashUsage trashUsage() {
+    return tables.trash().header().usage();
+  }
+
+  /** Whether the trash has ever had a record. */
+  public boolean hasUsedTrash() {
+    return tables.trash().header().lastMicros() != 0;
+  }
+
+  /**
+   * See {@link io.troupe.actors.trash.TrashRequest.ListEntries}; only local inodes get attributes.
+   */
+  public TrashPage listTrash(long directory, long beforeMicros, int maxEntries) {
+    return inSnapshot(t -> t.trash().list(directory, beforeMicros, maxEntries));
+  }
+
+  /** See {@link io.troupe.actors.trash.TrashRequest.Describe}. */
+  public List<Attributes> restorable(List<Long> inodes) {
+    return inSnapshot(
+        t ->
+            inodes.stream()
+                .flatMap(inode -> t.trash().restorable(inode).stream())
+                .map(InodeRecord::attributes)
+                .toList());
+  }
+
+  /** See {@link io.troupe.actors.trash.TrashRequest.GetProtection}. */
+  public Result<InodePermissions> protectionWithTrash(long inode) {
+    return inSnapshot(
+        t ->
+            t.trash()
+                .restorable(inode)
+                .map(r -> Result.ok(protection(t, r, Name.NONE)))
+                .orElse(Result.failed(Errno.ENOENT)));
+  }
+
   public MissingParentPointerScanner parents() {
     return new MissingParentPointerScanner(tables, records);
   }
@@ -378,7 +420,7 @@ public final class NamespaceReader {
 
   /** Returns a page of the files stored on an OSD, after the given inode. */
   public FileScanPage filesAt(OsdId osd, long afterInode) {
-    return tables.filesAt(osd, afterInode, INODES_PER_SCAN);
+    return inSnapshot(snapshot -> snapshot.filesAt(osd, afterInode, INODES_PER_SCAN));
   }
 
   /** See {@link io.troupe.actors.volume.SnapshotRequest.ListRetained}. */

@@ -87,7 +87,8 @@ public final class NamespaceWriter {
     this.overlay = overlay;
     this.feed = new ChangeFeedLog(partition, overlay, now);
     this.createOperations = new InodeCreateOperations(tables, now, placement, directories);
-    this.unlinkOperations = new UnlinkOperations(tables, now, mayBeOpen);
+    this.unlinkOperations =
+        new UnlinkOperations(tables, new TrashWriter(tables, overlay, now), now, mayBeOpen);
   }
 
   /** Creates the view of a batch for a change that has its own time or placement. */
@@ -156,6 +157,8 @@ public final class NamespaceWriter {
       case VolumeCommand.SetXattr c ->
           n.xattrs().setXattr(c.inode(), c.name(), c.value(), c.mode());
       case VolumeCommand.RemoveXattr c -> n.xattrs().removeXattr(c.inode(), c.name());
+      case VolumeCommand.Restore c -> n.trash().restore(c, n.creates());
+      case VolumeCommand.PurgeTrash c -> n.trash().purge(c);
       case VolumeCommand.Retire _ -> n.lifecycle().retire();
     };
   }
@@ -166,6 +169,7 @@ public final class NamespaceWriter {
       case VolumeCommand.Unlink _,
           VolumeCommand.RemoveDirectory _,
           VolumeCommand.RemoveXattr _,
+          VolumeCommand.PurgeTrash _,
           VolumeCommand.Retire _ ->
           true;
       default -> false;
@@ -197,6 +201,10 @@ public final class NamespaceWriter {
 
   public UnlinkOperations unlinks() {
     return unlinkOperations;
+  }
+
+  public TrashOperations trash() {
+    return unlinkOperations.trash();
   }
 
   public RenameOperation renames() {

@@ -148,6 +148,10 @@ public class PartitionMetadataReader {
     return found;
   }
 
+  TrashRecords trash() {
+    return new TrashRecords(this, records);
+  }
+
   NameIndex names() {
     return new NameIndex(this, records);
   }
@@ -293,8 +297,7 @@ public class PartitionMetadataReader {
           hasUnlockedEntry(d.inode())
               ? Optional.empty()
               : firstLockOwnerWithin(d.inode(), Optional.of(id));
-      case TransactionParticipantOperation.Make m -> Optional.empty();
-      default -> lockOwner(lockKeyOf(share).orElseThrow(), id);
+      default -> lockKeyOf(share).flatMap(key -> lockOwner(key, id));
     };
   }
 
@@ -311,13 +314,18 @@ public class PartitionMetadataReader {
   }
 
   /**
-   * Returns the key that an operation locks; empty for a new directory, which is still unreachable.
+   * Returns the key that an operation locks; empty for a new directory, which is still unreachable,
+   * and for an entry of the trash.
    */
   Optional<byte[]> lockKeyOf(TransactionParticipantOperation share) {
     return switch (share) {
       case TransactionParticipantOperation.Entry e ->
           Optional.of(keys.xattr(e.directory(), e.name()));
-      case TransactionParticipantOperation.Make m -> Optional.empty();
+      case TransactionParticipantOperation.Make _,
+          TransactionParticipantOperation.AddToTrash _,
+          TransactionParticipantOperation.TakeFromTrash _ ->
+          Optional.empty();
+      case TransactionParticipantOperation.Relink r -> Optional.of(keys.inode(r.inode()));
       case TransactionParticipantOperation.Link l -> Optional.of(keys.inode(l.inode()));
       case TransactionParticipantOperation.Unlink u -> Optional.of(keys.inode(u.inode()));
       case TransactionParticipantOperation.RemoveDirectory d -> Optional.of(keys.inode(d.inode()));
@@ -435,7 +443,7 @@ public class PartitionMetadataReader {
         .map(v -> DeletedFile.decode(inode, v));
   }
 
-  /** Returns a deleted regular file that a snapshot still has. */
+  /** Returns a deleted inode that a snapshot or the trash still has. */
   Optional<InodeRecord> retained(long inode) {
     return records
         .get(MetadataTableId.RETAINED, keys.inode(inode))
@@ -457,12 +465,11 @@ public class PartitionMetadataReader {
   }
 
   /**
-   * Returns a page of the files stored on an OSD, including deleted ones that a snapshot has.
+   * Returns a page of the files stored on an OSD, including deleted ones that are retained.
    *
    * @param max the number of inodes to scan of either kind
    */
   FileScanPage filesAt(OsdId osd, long afterInode, int max) {
-    // In this order, because a file moves from the first table to the second.
     List<FileScanPage> pages =
         List.of(
             files(MetadataTableId.INODE, x -> x.usesStore(osd), afterInode, max),

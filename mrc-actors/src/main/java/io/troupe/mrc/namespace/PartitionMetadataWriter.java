@@ -165,11 +165,8 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     deleteVersioned(MetadataTableId.XATTR, keys.xattr(inode, name));
   }
 
-  /**
-   * Removes the inode with its extended attributes, and returns whether it is retained for a
-   * snapshot.
-   */
-  boolean removeInode(InodeRecord r) {
+  /** Removes a live inode. {@link #putRetained} or {@link #retainForSnapshots} must follow. */
+  void removeInode(InodeRecord r) {
     long inode = r.attributes().inode();
     recount(inode, Optional.empty());
     deleteVersioned(MetadataTableId.INODE, keys.inode(inode));
@@ -180,6 +177,11 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
     if (r.pendingTruncate().isPresent()) {
       snapshots.setTruncatePending(inode, false);
     }
+  }
+
+  /** Retains a removed inode if a snapshot has it, and otherwise drops its extended attributes. */
+  boolean retainForSnapshots(InodeRecord r) {
+    long inode = r.attributes().inode();
     if (!snapshots.mustRetain(inode)) {
       dropXattrs(inode);
       return false;
@@ -196,15 +198,25 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
   }
 
   void putRetained(InodeRecord r) {
-    overlay.put(
-        MetadataTableId.RETAINED,
-        keys.inode(r.attributes().inode()),
-        r.xlocs().isPresent() ? InodeCodec.encode(r) : new byte[0]);
+    overlay.put(MetadataTableId.RETAINED, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
   }
 
   void removeRetained(long inode) {
     dropXattrs(inode);
+    deleteRetained(inode);
+  }
+
+  /** Deletes the record, but not the extended attributes. */
+  void deleteRetained(long inode) {
     overlay.delete(MetadataTableId.RETAINED, keys.inode(inode));
+  }
+
+  /** Undoes {@link #removeInode} and {@link #putRetained}. The caller puts the inode. */
+  void reviveRetained(InodeRecord r) {
+    deleteRetained(r.attributes().inode());
+    if (r.pendingTruncate().isPresent()) {
+      snapshots.setTruncatePending(r.attributes().inode(), true);
+    }
   }
 
   void markOrphan(long inode) {
@@ -267,7 +279,10 @@ final class PartitionMetadataWriter extends PartitionMetadataReader {
         footprint.keyChanged(DelegationCacheKeys.ofName(e.directory(), e.name()));
         footprint.keyChanged(e.directory()); // the directory's creator knows which names are absent
       }
-      case TransactionParticipantOperation.Make m -> {}
+      case TransactionParticipantOperation.Make _,
+          TransactionParticipantOperation.AddToTrash _,
+          TransactionParticipantOperation.TakeFromTrash _ -> {}
+      case TransactionParticipantOperation.Relink r -> footprint.keyChanged(r.inode());
       case TransactionParticipantOperation.Link l -> footprint.keyChanged(l.inode());
       case TransactionParticipantOperation.Unlink u -> footprint.keyChanged(u.inode());
       case TransactionParticipantOperation.RemoveDirectory d -> footprint.keyChanged(d.inode());

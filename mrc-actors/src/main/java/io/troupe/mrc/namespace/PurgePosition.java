@@ -15,6 +15,7 @@ public final class PurgePosition {
           MetadataTableId.SNAPSHOT,
           MetadataTableId.VERSION,
           MetadataTableId.CHANGED,
+          MetadataTableId.TRASH,
           MetadataTableId.RETAINED,
           MetadataTableId.HOLD,
           MetadataTableId.INTENT,

@@ -178,11 +178,7 @@ public record RenameOperation(
     }
     tables.retargetEntry(newParent, targetEntry, moved.attributes().inode());
     removeSourceEntry(parent, from, mode);
-    if (old.isDirectory()) {
-      unlinkOperations.removeInode(old);
-    } else {
-      unlinkOperations.dropLink(old, newParent, from.directory().attributes().trees());
-    }
+    unlinkOperations.removed(tables.inode(newParent).orElseThrow(), targetEntry.name(), old);
     updateInodes(parent, newParent, moved, old.isDirectory() ? 1 : 0);
     return NamespaceReader.done();
   }

@@ -34,6 +34,10 @@ record TransactionPrepareRecord(
   /** Like {@link #MAKE}, with a replica count for new files. */
   private static final byte MAKE_WITH_REPLICAS = 7;
 
+  private static final byte ADD_TO_TRASH = 8;
+  private static final byte TAKE_FROM_TRASH = 9;
+  private static final byte RELINK = 10;
+
   TransactionPrepareRecord {
     operations = List.copyOf(operations);
   }
@@ -72,6 +76,17 @@ record TransactionPrepareRecord(
           out.put(REMOVE_DIRECTORY).putLong(r.inode());
       case TransactionParticipantOperation.Move m ->
           out.put(MOVE).putLong(m.inode()).putLong(m.parent());
+      case TransactionParticipantOperation.AddToTrash a -> {
+        out.put(ADD_TO_TRASH).putLong(a.directory());
+        out.put((byte) a.name().length()).put(a.name().bytes()).putLong(a.inode());
+      }
+      case TransactionParticipantOperation.TakeFromTrash t ->
+          out.put(TAKE_FROM_TRASH)
+              .putLong(t.directory())
+              .putLong(t.removedMicros())
+              .putLong(t.inode());
+      case TransactionParticipantOperation.Relink r ->
+          encodeTrees(r.trees(), out.put(RELINK).putLong(r.inode()).putLong(r.directory()));
     }
   }
 
@@ -106,10 +121,8 @@ record TransactionPrepareRecord(
         long from = in.getLong();
         long to = in.getLong();
         int subdirectories = in.get();
-        byte[] name = new byte[Byte.toUnsignedInt(in.get())];
-        in.get(name);
         yield new TransactionParticipantOperation.Entry(
-            directory, Name.of(name), from, to, subdirectories);
+            directory, name(in), from, to, subdirectories);
       }
       case MAKE, MAKE_WITH_REPLICAS ->
           new TransactionParticipantOperation.Make(
@@ -124,10 +137,24 @@ record TransactionPrepareRecord(
       case UNLINK -> new TransactionParticipantOperation.Unlink(in.getLong(), 0, List.of());
       case REMOVE_DIRECTORY -> new TransactionParticipantOperation.RemoveDirectory(in.getLong());
       case MOVE -> new TransactionParticipantOperation.Move(in.getLong(), in.getLong(), 0);
+      case ADD_TO_TRASH ->
+          new TransactionParticipantOperation.AddToTrash(in.getLong(), name(in), in.getLong());
+      case TAKE_FROM_TRASH ->
+          new TransactionParticipantOperation.TakeFromTrash(
+              in.getLong(), in.getLong(), in.getLong());
+      case RELINK ->
+          new TransactionParticipantOperation.Relink(
+              in.getLong(), in.getLong(), trees(in).orElseThrow());
       default ->
           throw new IllegalStateException(
               "a transaction's prepare record has unknown operation " + kind);
     };
+  }
+
+  private static Name name(ByteBuffer in) {
+    byte[] name = new byte[Byte.toUnsignedInt(in.get())];
+    in.get(name);
+    return Name.of(name);
   }
 
   private static long directoryOf(TransactionParticipantOperation share) {

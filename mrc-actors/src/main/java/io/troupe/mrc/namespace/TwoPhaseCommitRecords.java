@@ -148,7 +148,20 @@ public record TwoPhaseCommitRecords(
                           ? checkExpected(d.expected(), r)
                           : Optional.of(Errno.ENOTEMPTY));
       case TransactionParticipantOperation.Move m -> checkInode(m.inode(), r -> NONE);
+      case TransactionParticipantOperation.AddToTrash _ -> NONE;
+      case TransactionParticipantOperation.TakeFromTrash t ->
+          trash().hasEntry(t.directory(), t.removedMicros(), t.inode())
+              ? NONE
+              : Optional.of(Errno.ESTALE);
+      case TransactionParticipantOperation.Relink r ->
+          trash().checkRestorable(r.inode(), r.trees()) instanceof Result.Failed<InodeRecord> f
+              ? Optional.of(f.errno())
+              : NONE;
     };
+  }
+
+  private TrashOperations trash() {
+    return unlinkOperations.trash();
   }
 
   private static Optional<Errno> checkExpected(Optional<ExpectedInode> expected, InodeRecord r) {
@@ -242,7 +255,18 @@ public record TwoPhaseCommitRecords(
               .inode(u.inode())
               .ifPresent(r -> unlinkOperations.dropLink(r, u.directory(), u.trees()));
       case TransactionParticipantOperation.RemoveDirectory d ->
-          tables.inode(d.inode()).ifPresent(unlinkOperations::removeInode);
+          tables.inode(d.inode()).ifPresent(unlinkOperations::dropDirectory);
+      case TransactionParticipantOperation.AddToTrash a ->
+          tables
+              .inode(a.directory())
+              .ifPresent(d -> trash().trash().addEntry(d.attributes(), a.name(), a.inode()));
+      case TransactionParticipantOperation.TakeFromTrash t ->
+          trash().trash().removeEntry(t.directory(), t.removedMicros());
+      case TransactionParticipantOperation.Relink l ->
+          tables
+              .trash()
+              .restorable(l.inode())
+              .ifPresent(r -> trash().relink(r, l.directory(), l.trees()));
       case TransactionParticipantOperation.Move m ->
           tables
               .inode(m.inode())

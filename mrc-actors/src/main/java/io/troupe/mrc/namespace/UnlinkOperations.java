@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
@@ -15,10 +16,12 @@ import java.util.function.LongPredicate;
 
 /**
  * Implements unlink and rmdir. An inode is deleted with its last link, but a regular file that may
- * be open remains as an orphan until its last close.
+ * be open remains as an orphan until its last close. The trash, if it is on, keeps names and
+ * inodes.
  */
 public final class UnlinkOperations {
   private final PartitionMetadataWriter tables;
+  private final TrashWriter trash;
   private final FileTime now;
   private final LongPredicate mayBeOpen;
   private final List<Long> unlinked;
@@ -29,17 +32,20 @@ public final class UnlinkOperations {
    *
    * @param mayBeOpen whether a file may be open
    */
-  UnlinkOperations(PartitionMetadataWriter tables, FileTime now, LongPredicate mayBeOpen) {
-    this(tables, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
+  UnlinkOperations(
+      PartitionMetadataWriter tables, TrashWriter trash, FileTime now, LongPredicate mayBeOpen) {
+    this(tables, trash, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
   }
 
   private UnlinkOperations(
       PartitionMetadataWriter tables,
+      TrashWriter trash,
       FileTime now,
       LongPredicate mayBeOpen,
       List<Long> unlinked,
       List<PartitionMetadataReader.DeletedFile> discarded) {
     this.tables = tables;
+    this.trash = trash;
     this.now = now;
     this.mayBeOpen = mayBeOpen;
     this.unlinked = unlinked;
@@ -48,7 +54,11 @@ public final class UnlinkOperations {
 
   /** Returns an instance with another timestamp that shares this one's results. */
   UnlinkOperations at(FileTime moment) {
-    return new UnlinkOperations(tables, moment, mayBeOpen, unlinked, discarded);
+    return new UnlinkOperations(tables, trash, moment, mayBeOpen, unlinked, discarded);
+  }
+
+  TrashOperations trash() {
+    return new TrashOperations(tables, now, this, trash);
   }
 
   /** Regular files that lost their last name so far and may be open. */
@@ -71,7 +81,7 @@ public final class UnlinkOperations {
     }
     tables.remove(parent, f.entry());
     tables.put(f.directory().touched(0, now));
-    dropLink(f.inode(), parent, f.directory().attributes().trees());
+    removed(f.directory(), name, f.inode());
     return NamespaceReader.done();
   }
 
@@ -101,8 +111,29 @@ public final class UnlinkOperations {
     }
     tables.remove(parent, f.entry());
     tables.put(f.directory().touched(-1, now));
-    removeInode(f.inode());
+    removed(f.directory(), name, f.inode());
     return NamespaceReader.done();
+  }
+
+  /**
+   * Completes the removal or replacement of a name.
+   *
+   * @param directory as it was before
+   */
+  void removed(InodeRecord directory, Name name, InodeRecord r) {
+    Attributes parent = directory.attributes();
+    trash.addEntry(parent, name, r.attributes().inode());
+    if (r.isDirectory()) {
+      dropDirectory(r);
+    } else {
+      dropLink(r, parent.inode(), parent.trees());
+    }
+  }
+
+  /** Removes an empty directory that has lost its name. */
+  void dropDirectory(InodeRecord r) {
+    trash.hold(r.attributes().inode());
+    removeInode(r);
   }
 
   /** A directory entry with its parent and its inode. */
@@ -152,7 +183,10 @@ public final class UnlinkOperations {
       InodeRecord left =
           directory == 0 ? decremented.inDirectory(0) : decremented.renamed(directory, 0);
       tables.put(tables.boundaryLinks().changed(left, trees, -1));
-    } else if (r.attributes().isRegular()) {
+      return;
+    }
+    trash.hold(inode);
+    if (r.attributes().isRegular()) {
       int flags = tables.flags(inode);
       if (r.pendingTruncate().isPresent() || mayBeOpen.test(inode)) {
         // It is deleted at its last close. Until then the gate needs its last directory.
@@ -171,18 +205,28 @@ public final class UnlinkOperations {
     }
   }
 
-  /** Deletes an inode, and queues the objects of a regular file for deletion. */
+  /** Deletes an inode, unless the trash holds it. It no longer counts as used. */
   void removeInode(InodeRecord r) {
+    tables.removeInode(r);
+    tables.put(tables.head().orElseThrow().plusUsage(-1, -r.fileBytes()));
+    if (trash.holds(r.attributes().inode())) {
+      tables.putRetained(r);
+      trash.count(r, 1);
+    } else {
+      dispose(r);
+    }
+  }
+
+  /** Queues the objects of a removed file for deletion, except those that snapshots need. */
+  void dispose(InodeRecord r) {
     long inode = r.attributes().inode();
     Optional<StoreSnapshotRequest.RetainedFile> retention =
-        tables.removeInode(r)
+        tables.retainForSnapshots(r)
             ? Optional.of(
                 new StoreSnapshotRequest.RetainedFile(
                     inode, r.attributes().truncateEpoch() + 1, tables.snapshots().set().newest()))
             : Optional.empty();
     r.xlocs().ifPresent(x -> discard(new PartitionMetadataReader.DeletedFile(inode, x, retention)));
-    long bytes = r.attributes().isRegular() ? r.attributes().sizeBytes() : 0;
-    tables.put(tables.head().orElseThrow().plusUsage(-1, -bytes));
   }
 
   public Result<Done> releaseOrphan(long inode) {
@@ -204,10 +248,12 @@ public final class UnlinkOperations {
     }
   }
 
-  /** Deletes what is left of an inode that no snapshot has any more. */
+  /** Deletes what is left of an inode that no snapshot has any more, unless it is in the trash. */
   void releaseRetained(long inode) {
-    tables.retained(inode).flatMap(InodeRecord::xlocs).ifPresent(x -> discardData(inode, x));
-    tables.removeRetained(inode);
+    if (!trash.holds(inode)) {
+      tables.retained(inode).flatMap(InodeRecord::xlocs).ifPresent(x -> discardData(inode, x));
+      tables.removeRetained(inode);
+    }
   }
 
   void discardData(long inode, ReplicaLocationList xlocs) {

@@ -20,6 +20,9 @@ public interface TransactionMessageSender {
 
   void attributes(long inode, Consumer<Result<Attributes>> answer);
 
+  /** Gets the attributes of an inode that has a name or is in the trash. */
+  void restorable(long inode, Consumer<Result<Attributes>> answer);
+
   void lookup(long parent, Name name, Consumer<Result<Attributes>> answer);
 
   void walkAncestors(

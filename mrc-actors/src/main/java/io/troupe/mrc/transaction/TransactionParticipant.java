@@ -65,6 +65,10 @@ public final class TransactionParticipant {
       case TransactionParticipantOperation.Unlink u -> false;
       case TransactionParticipantOperation.RemoveDirectory d -> false;
       case TransactionParticipantOperation.Move m -> false;
+      case TransactionParticipantOperation.AddToTrash _,
+          TransactionParticipantOperation.TakeFromTrash _,
+          TransactionParticipantOperation.Relink _ ->
+          false;
     };
   }
 

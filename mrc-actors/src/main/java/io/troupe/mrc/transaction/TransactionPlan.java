@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.mrc.namespace.ReplyCacheEntry;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -61,6 +62,34 @@ record TransactionPlan(
                                 s.directory() == e.directory()
                                     && s.name().equals(e.name())
                                     && s.inode() != e.from()));
+  }
+
+  /** Returns a plan that also puts the name of the inode that loses a link into the trash. */
+  TransactionPlan withTrash() {
+    return new TransactionPlan(
+        withTrash(toPrepare), withTrash(withDecision), cycleChecks, inode, readOnlyResult);
+  }
+
+  /** The addition comes first, because it records the directory's mtime from before the change. */
+  private List<TransactionParticipantOperation> withTrash(
+      List<TransactionParticipantOperation> some) {
+    List<TransactionParticipantOperation> all = new ArrayList<>(some);
+    for (TransactionParticipantOperation share : some) {
+      if (share instanceof TransactionParticipantOperation.Entry e && dropsLinkOf(e.from())) {
+        all.addFirst(
+            new TransactionParticipantOperation.AddToTrash(e.directory(), e.name(), e.from()));
+      }
+    }
+    return all;
+  }
+
+  private boolean dropsLinkOf(long target) {
+    return Stream.concat(toPrepare.stream(), withDecision.stream())
+        .anyMatch(
+            share ->
+                (share instanceof TransactionParticipantOperation.Unlink u && u.inode() == target)
+                    || (share instanceof TransactionParticipantOperation.RemoveDirectory d
+                        && d.inode() == target));
   }
 
   /** Returns a plan in which the coordinator also prepares its operations. */

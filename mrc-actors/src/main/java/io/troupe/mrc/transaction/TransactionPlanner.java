@@ -23,7 +23,11 @@ record TransactionPlanner(
     LocalTransactionServices local,
     TransactionMessageSender peers,
     DirectoryPlacement directories) {
-  void plan(VolumeCommand.Change change, Consumer<Result<TransactionPlan>> answer) {
+  void plan(VolumeCommand.Change change, Consumer<Result<TransactionPlan>> planned) {
+    Consumer<Result<TransactionPlan>> answer =
+        local.records().trashUsage().retention().isPositive()
+            ? plan -> planned.accept(plan.map(TransactionPlan::withTrash))
+            : planned;
     switch (change) {
       case VolumeCommand.MakeDirectory t -> answer.accept(makeDirectory(t));
       case VolumeCommand.Unlink t -> answer.accept(unlink(t));
@@ -32,6 +36,7 @@ record TransactionPlanner(
           ifInSameSubtrees(t.newParent(), t.inode(), answer, () -> link(t, answer));
       case VolumeCommand.Rename t ->
           ifInSameSubtrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
+      case VolumeCommand.Restore t -> restore(t, answer);
       default -> throw new IllegalArgumentException(change + " cannot span partitions");
     }
   }
@@ -144,6 +149,31 @@ record TransactionPlanner(
   private static TransactionParticipantOperation.Entry entryOf(
       VolumeCommand.Link t, long from, long to) {
     return new TransactionParticipantOperation.Entry(t.newParent(), t.newName(), from, to, 0);
+  }
+
+  private void restore(VolumeCommand.Restore t, Consumer<Result<TransactionPlan>> answer) {
+    peers.restorable(
+        t.inode(),
+        found ->
+            answer.accept(
+                found.map(
+                    a ->
+                        new TransactionPlan(
+                            List.of(
+                                new TransactionParticipantOperation.Relink(
+                                    t.inode(), t.directory(), subtreesOf(t.directory()))),
+                            List.of(
+                                new TransactionParticipantOperation.TakeFromTrash(
+                                    t.directory(), t.removedMicros(), t.inode()),
+                                new TransactionParticipantOperation.Entry(
+                                    t.directory(),
+                                    t.name(),
+                                    0,
+                                    t.inode(),
+                                    a.isDirectory() ? 1 : 0)),
+                            List.of(),
+                            t.inode(),
+                            Optional.empty()))));
   }
 
   private Result<TransactionPlan> unlink(VolumeCommand.Unlink t) {

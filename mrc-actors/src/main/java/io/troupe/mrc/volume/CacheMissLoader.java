@@ -1,8 +1,10 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
+import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.RecordCacheMiss;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
@@ -53,6 +55,19 @@ final class CacheMissLoader {
     boolean outer = abortsOnMiss;
     abortsOnMiss = misses < MAX_MISSES && loads < MAX_LOADS;
     return outer;
+  }
+
+  /** Runs a read of many records. After a miss they are all loaded at once, not one by one. */
+  static <T> T readPage(
+      NamespaceReader cached, NamespaceReader blocking, Function<NamespaceReader, T> read) {
+    try {
+      return read.apply(cached);
+    } catch (RecordCacheMiss first) {
+      throw new RecordCacheMiss(
+          () -> {
+            var unused = read.apply(blocking);
+          });
+    }
   }
 
   boolean isLoading() {

@@ -8,6 +8,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.TransactionId;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
@@ -193,6 +194,7 @@ final class CrossPartitionHandler implements LocalTransactionServices {
     return switch (change) {
       case VolumeCommand.MakeDirectory c -> Optional.of(result -> answer(result, c.replyTo()));
       case VolumeCommand.Link c -> Optional.of(result -> answer(result, c.replyTo()));
+      case VolumeCommand.Restore c -> Optional.of(result -> answer(result, c.replyTo()));
       case VolumeCommand.Unlink c -> Optional.of(done(c.replyTo()));
       case VolumeCommand.RemoveDirectory c -> Optional.of(done(c.replyTo()));
       case VolumeCommand.Rename c -> Optional.of(done(c.replyTo()));
@@ -213,6 +215,22 @@ final class CrossPartitionHandler implements LocalTransactionServices {
               PartitionId.ofInode(partition.volume(), value.inode()),
               new VolumeCommand.GetAttributes(value.inode(), replyTo));
       case Result.Failed<ReplyCacheEntry.Value> f -> replyTo.tell(f.as());
+    }
+  }
+
+  /**
+   * Completes a committed purge, whose inode may be in another partition. If that does not answer,
+   * the client retries. If the client gives up, the inode stays in the trash until it expires.
+   */
+  void purgeRemoteInode(VolumeCommand.PurgeTrash c) {
+    int number = PartitionId.numberOf(c.inode());
+    if (number == partition.number()) {
+      c.replyTo().tell(Result.ok(Done.DONE));
+    } else {
+      context.<Done>ask(
+          number,
+          r -> new VolumeCommand.Trash(new TrashRequest.PurgeInode(c.inode(), r)),
+          c.replyTo()::tell);
     }
   }
 

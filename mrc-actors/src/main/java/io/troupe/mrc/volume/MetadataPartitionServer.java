@@ -3,12 +3,14 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.access.InodePermissions;
 import io.troupe.actors.delegation.WriteBackBatchAck;
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.PartitionServerIncarnation;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileLocationUpdateAck;
@@ -78,6 +80,8 @@ final class MetadataPartitionServer {
   private final PartitionClientAdministration clients;
   private final PartitionGrowth growth;
   private final SizeAwareDirectoryPlacement directories;
+  private final PartitionTrashService trash;
+  private final TrashPurger trashPurger;
   private int clusterProtocol;
 
   /**
@@ -196,6 +200,16 @@ final class MetadataPartitionServer {
     this.parents =
         new ParentPointerBackfill(
             partition, growth::participants, namespace, context, this::change);
+    this.trash =
+        new PartitionTrashService(partition, namespace, cached, growth, context, this::change);
+    this.trashPurger =
+        new TrashPurger(
+            partition,
+            namespace,
+            this::change,
+            context,
+            () -> disk.diskSpace() != DiskSpaceStatus.NONE,
+            clock);
     this.watchers = new ChangeFeedPollHandler(context, this::change);
     this.changeBatcher =
         new MetadataChangeBatcher(
@@ -279,6 +293,12 @@ final class MetadataPartitionServer {
                   }),
           Optional.of(why -> {}));
     }
+  }
+
+  /** Call every few seconds. */
+  void purgeTrash(ClusterView view) {
+    changeBatcher.whenRecovered(
+        () -> runGuarded(() -> trashPurger.tick(view)), Optional.of(_ -> {}));
   }
 
   /** Call every few seconds while the DIR reports a client before release 0.4. */
@@ -391,6 +411,12 @@ final class MetadataPartitionServer {
       case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
       case VolumeCommand.At c -> snapshots.read(c);
       case VolumeCommand.Snapshots c -> snapshots.handle(c.request());
+      case VolumeCommand.Trash(TrashRequest.ListEntries c) ->
+          afterFlush(c.directory(), command, () -> trash.handle(c));
+      case VolumeCommand.Trash c -> trash.handle(c.request());
+      case VolumeCommand.SumDirectory c -> afterFlush(c.inode(), c, () -> sum(c));
+      case VolumeCommand.ReportActivity c ->
+          c.replyTo().tell(Result.ok(Done.DONE)); // see the meter
       case VolumeCommand.RenewTerm c -> {
         if (c.number() != Long.MIN_VALUE) { // a takeover asks for a dead holder, without a label
           identify(c.holder(), c.label());
@@ -537,6 +563,20 @@ final class MetadataPartitionServer {
         MetadataReadDispatcher.answer(read, cached, placement::scope);
       }
     }
+  }
+
+  /** Answers once no mount has buffered changes of a directory. */
+  private void afterFlush(long directory, VolumeCommand.Asked command, Runnable answer) {
+    if (!delegations().blocks(0, directory, () -> handle(command))) {
+      answer.run();
+    }
+  }
+
+  private void sum(VolumeCommand.SumDirectory c) {
+    c.replyTo()
+        .tell(
+            CacheMissLoader.readPage(
+                cached, namespace, n -> n.sumDirectory(c.inode(), c.afterCookie())));
   }
 
   private void list(long reader, VolumeCommand.ReadDirectory c, boolean hasWaited) {

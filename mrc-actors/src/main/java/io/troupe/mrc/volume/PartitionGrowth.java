@@ -6,12 +6,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.namespace.MetadataKeyValueReader;
 import io.troupe.mrc.namespace.NamespaceReader;
 import io.troupe.mrc.namespace.SnapshotRecords;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,8 +25,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Brings the partitions that the DIR has added to a volume into use. The first partition records
  * how many are <em>ready</em>, and only those get directories. It initializes the added ones,
- * includes them in new snapshots, gives them the existing snapshots and quota limits, and then
- * raises its record. Each step is idempotent, so a failure or a new master starts again.
+ * includes them in new snapshots, gives them the existing snapshots, trash setting and quota
+ * limits, and then raises its record. Each step is idempotent, so a failure or a new master starts
+ * again.
  */
 final class PartitionGrowth {
   private static final int LIMITS_AT_ONCE = 100;
@@ -123,7 +126,39 @@ final class PartitionGrowth {
                     r ->
                         new VolumeCommand.Snapshots(
                             new SnapshotRequest.Install(now.set(), now.informed(), r))),
+                () -> copyTrashSetting(target)));
+  }
+
+  private void copyTrashSetting(int target) {
+    afterQueuedChanges(
+        namespace::trashUsage,
+        usage ->
+            askAdded(
+                target,
+                List.of(retention(usage.retention())),
                 () -> copyLimits(target, Optional.empty())));
+  }
+
+  private static Request<Done> retention(Duration retention) {
+    return r -> new VolumeCommand.Trash(new TrashRequest.SetRetention(retention, r));
+  }
+
+  /**
+   * Passes the setting on. While partitions are added, a copy of the old one could overwrite it.
+   */
+  void setTrashInOthers(TrashRequest.SetRetention c, Runnable setHere) {
+    int count = ready();
+    askAll(
+        1,
+        isRunning ? 1 : count,
+        List.of(retention(c.retention())),
+        succeeded -> {
+          if (succeeded && !isRunning && ready() == count) {
+            setHere.run();
+          } else {
+            c.replyTo().tell(Result.failed(Errno.EAGAIN, "not all metadata partitions are ready"));
+          }
+        });
   }
 
   /** Also copies accounts without a limit, so that the partitions count usage. */

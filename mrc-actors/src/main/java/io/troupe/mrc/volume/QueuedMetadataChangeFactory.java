@@ -4,6 +4,7 @@ import static io.troupe.mrc.namespace.ReplyCacheCodec.ATTRIBUTES;
 import static io.troupe.mrc.namespace.ReplyCacheCodec.CREATED;
 import static io.troupe.mrc.namespace.ReplyCacheCodec.DONE;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -67,6 +68,8 @@ final class QueuedMetadataChangeFactory {
       case VolumeCommand.Unlink c -> queued(c, c.replyTo(), attempt, DONE);
       case VolumeCommand.RemoveDirectory c -> queued(c, c.replyTo(), attempt, DONE);
       case VolumeCommand.RemoveXattr c -> queued(c, c.replyTo(), attempt, DONE);
+      case VolumeCommand.Restore c -> queued(c, c.replyTo(), attempt, ATTRIBUTES);
+      case VolumeCommand.PurgeTrash c -> purge(c, attempt);
       case VolumeCommand.Retire c -> queued(c, c.replyTo(), attempt, DONE).synced();
       case VolumeCommand.ReportSize c -> report(c, attempt);
     };
@@ -76,6 +79,23 @@ final class QueuedMetadataChangeFactory {
   private static <T> Result<T> apply(
       NamespaceWriter n, VolumeCommand.Change change, Optional<RequestAttemptContext> attempt) {
     return (Result<T>) n.apply(change, attempt);
+  }
+
+  private QueuedMetadataChange<Done> purge(
+      VolumeCommand.PurgeTrash c, Optional<RequestAttemptContext> attempt) {
+    Consumer<Result<Done>> reply = replyHandler(c, attempt, c.replyTo());
+    return once(
+        QueuedMetadataChange.<Done>reclaiming(
+            n -> apply(n, c, attempt),
+            result -> {
+              if (result instanceof Result.Ok<Done>) {
+                crossPartitionHandler.purgeRemoteInode(c);
+              } else {
+                reply.accept(result);
+              }
+            }),
+        attempt,
+        DONE);
   }
 
   private QueuedMetadataChange<Attributes> report(

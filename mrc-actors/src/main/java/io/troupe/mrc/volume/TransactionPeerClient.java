@@ -1,6 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -9,6 +10,7 @@ import io.troupe.actors.transaction.AncestorWalkResult;
 import io.troupe.actors.transaction.PrepareVote;
 import io.troupe.actors.transaction.TransactionId;
 import io.troupe.actors.transaction.TransactionParticipantOperation;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.transaction.TransactionMessageSender;
 import java.util.List;
@@ -26,6 +28,18 @@ record TransactionPeerClient(PartitionRuntimeServices context) implements Transa
   public void attributes(long inode, Consumer<Result<Attributes>> answer) {
     context.<Attributes>ask(
         PartitionId.numberOf(inode), r -> new VolumeCommand.GetAttributes(inode, r), answer);
+  }
+
+  @Override
+  public void restorable(long inode, Consumer<Result<Attributes>> answer) {
+    context.<List<Attributes>>ask(
+        PartitionId.numberOf(inode),
+        r -> new VolumeCommand.Trash(new TrashRequest.Describe(List.of(inode), r)),
+        found ->
+            answer.accept(
+                found instanceof Result.Ok<List<Attributes>>(var all) && all.isEmpty()
+                    ? Result.failed(Errno.ENOENT, "inode " + inode + " has been purged")
+                    : found.map(List::getFirst)));
   }
 
   @Override

@@ -415,7 +415,7 @@ public final class VolumeEntity {
 
   private void reportSessions(Stream<ActorRef<SessionEvent>> sessions) {
     ClientOperationMetrics.of(context.getSystem())
-        .ifPresent(a -> a.reportSessions(partition, sessions.collect(Collectors.toSet())));
+        .reportSessions(partition, sessions.collect(Collectors.toSet()));
   }
 
   private Behavior<VolumeCommand> stopped() {
@@ -435,6 +435,7 @@ public final class VolumeEntity {
               hasOtherPartitions |= v.partitions().size() > 1;
               if (v.state() == VolumeRecord.State.ACTIVE) {
                 server.applyPartitions(v.partitions().size(), v.policy(), spreadAbove);
+                server.purgeTrash(view);
               }
             });
   }

@@ -145,6 +145,11 @@ class TransactionParticipantTest {
     }
 
     @Override
+    public void restorable(long inode, Consumer<Result<Attributes>> answer) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void lookup(long parent, Name name, Consumer<Result<Attributes>> answer) {
       throw new AssertionError("asks nobody for " + name);
     }

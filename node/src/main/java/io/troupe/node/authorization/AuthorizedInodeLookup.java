@@ -13,10 +13,15 @@ import io.troupe.actors.permission.NamespaceChangeAuthorizer;
 import io.troupe.actors.permission.PosixPermissions;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.security.CertificateSubject;
+import io.troupe.actors.trash.TrashEntry;
+import io.troupe.actors.trash.TrashPage;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Looks up inodes for an untrusted client. Inode numbers are easy to guess, so it returns only
@@ -47,12 +52,44 @@ record AuthorizedInodeLookup(
     default ProtectionSource at(int snapshot) {
       return (file, name) -> AsyncResultCombinators.denied("snapshots are not accessible");
     }
+
+    /** Sends a request about the trash to the partition of an inode. */
+    default <T> CompletionStage<Result<T>> askTrash(
+        FileId file, Function<ActorRef<Result<T>>, TrashRequest> request) {
+      return AsyncResultCombinators.denied("the trash is not accessible");
+    }
   }
 
   /** Returns a lookup that applies the permissions and subtrees of a snapshot. */
   AuthorizedInodeLookup at(int number) {
     return new AuthorizedInodeLookup(
         client, volume, source.at(number), searchPermissions, requiresParents, number);
+  }
+
+  /** The lookup resolves no names, because a directory in the trash has none. */
+  @Override
+  public AuthorizedInodeLookup withTrash() {
+    return new AuthorizedInodeLookup(
+        client,
+        volume,
+        (file, _) -> source.askTrash(file, r -> new TrashRequest.GetProtection(file.inode(), r)),
+        searchPermissions,
+        requiresParents,
+        snapshot);
+  }
+
+  @Override
+  public CompletionStage<Result<TrashEntry>> findTrashEntry(long directory, long removedMicros) {
+    return AsyncResultCombinators.then(
+        source.<TrashPage>askTrash(
+            new FileId(volume, directory),
+            r -> new TrashRequest.ListEntries(directory, removedMicros + 1, 1, r)),
+        page ->
+            page.entries().stream()
+                .filter(e -> e.removedMicros() == removedMicros)
+                .findAny()
+                .map(AsyncResultCombinators::ok)
+                .orElseGet(() -> AsyncResultCombinators.failed(Errno.ENOENT)));
   }
 
   ClientKeyPermissions grant() {

@@ -1,5 +1,6 @@
 package io.troupe.node.authorization;
 
+import io.troupe.actors.metrics.ClientOperationMetrics;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
@@ -74,6 +75,7 @@ public final class ClientConnectionHandlerFactory
         signer,
         sessions,
         searchPermissions,
-        PolicyRegistry.get(system));
+        PolicyRegistry.get(system),
+        ClientOperationMetrics.of(system).recent());
   }
 }

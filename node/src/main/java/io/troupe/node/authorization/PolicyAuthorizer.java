@@ -52,6 +52,9 @@ record PolicyAuthorizer(VolumeAuthorization policy, AuthorizedInodeLookup inodeL
       case VolumeCommand.Once(RequestAttemptContext attempt, VolumeCommand.HandOver batch) ->
           AsyncResultCombinators.map(
               authorize(batch), checked -> new VolumeCommand.Once(attempt, checked));
+      case VolumeCommand.Trash _, VolumeCommand.Once(_, VolumeCommand.PurgeTrash _) ->
+          new PolicyAuthorizer(policy, inodeLookup.withTrash())
+              .check(RequestedAccess.of(requested), 0, passed);
       default -> {
         CompletionStage<Result<VolumeCommand>> result =
             check(

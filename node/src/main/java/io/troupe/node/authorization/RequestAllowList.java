@@ -6,6 +6,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.StoreSnapshotRequest;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.ClientRequestEnvelope;
@@ -28,6 +29,7 @@ final class RequestAllowList {
 
   static RequiredPrivilege requiredFor(ClientRequestEnvelope command) {
     return switch (command) {
+      case ClientRequestEnvelope.GetActivity _ -> RequiredPrivilege.UNLIMITED_GUEST;
       case ClientRequestEnvelope.ToGate c -> RequiredPrivilege.ANY_GUEST;
       case ClientRequestEnvelope.ToVolume c -> requiredFor(c.command());
       case ClientRequestEnvelope.ToMember c -> requiredFor(c.command());
@@ -50,6 +52,7 @@ final class RequestAllowList {
       case VolumeCommand.Relaxed c -> requiredFor(c.read());
       case VolumeCommand.At c -> requiredFor(c.read());
       case VolumeCommand.Snapshots c -> requiredFor(c.request());
+      case VolumeCommand.Trash c -> requiredFor(c.request());
       case VolumeCommand.Follow _,
           VolumeCommand.FollowAll _,
           VolumeCommand.GetProtection _,
@@ -72,6 +75,8 @@ final class RequestAllowList {
           VolumeCommand.GetAttributes _,
           VolumeCommand.Describe _,
           VolumeCommand.ReadDirectory _,
+          VolumeCommand.SumDirectory _,
+          VolumeCommand.ReportActivity _,
           VolumeCommand.ReadLink _,
           VolumeCommand.GetXattr _,
           VolumeCommand.ListXattrs _,
@@ -120,6 +125,15 @@ final class RequestAllowList {
           SnapshotRequest.GetInode _ ->
           RequiredPrivilege.UNLIMITED_GUEST;
       default -> RequiredPrivilege.NODE;
+    };
+  }
+
+  private static RequiredPrivilege requiredFor(TrashRequest request) {
+    return switch (request) {
+      case TrashRequest.ListEntries _, TrashRequest.GetUsage _ -> RequiredPrivilege.ANY_GUEST;
+      case TrashRequest.SetRetention _ -> RequiredPrivilege.UNLIMITED_GUEST;
+      case TrashRequest.Describe _, TrashRequest.PurgeInode _, TrashRequest.GetProtection _ ->
+          RequiredPrivilege.NODE;
     };
   }
 

@@ -20,6 +20,8 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.TlsErrorMessages;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.trash.TrashPage;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.DentryPrecondition;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.Requester;
@@ -115,6 +117,14 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
               ? AsyncResultCombinators.ok(c)
               : AsyncResultCombinators.denied(
                   "watching changes needs a key for the whole volume and all users");
+      case VolumeCommand.Trash(TrashRequest.ListEntries c) ->
+          new RequestAuthorizer(inodeLookup.withTrash())
+              .checkAccess(c.directory(), command, this::mayExamine);
+      case VolumeCommand.ReportActivity c ->
+          AsyncResultCombinators.ok(
+              new VolumeCommand.ReportActivity(
+                  c.holder(), withKey(c.label()), c.load(), c.replyTo()));
+      case VolumeCommand.SumDirectory c -> checkAccess(c.inode(), c, this::mayExamine);
       case VolumeCommand.OpenFile c -> checkAccess(c.inode(), c, found -> true);
       case VolumeCommand.Reopen c when !seesAll() -> reopen(c);
       case VolumeCommand.RenewSession c when grant().isLimited() ->
@@ -159,18 +169,23 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
    * delegation holders.
    */
   private SnapshotRequest.Poll boundToKey(SnapshotRequest.Poll c) {
-    String own =
-        TlsErrorMessages.printable(
-            c.label().substring(0, Math.min(c.label().length(), MAX_LABEL_LENGTH)));
     return new SnapshotRequest.Poll(
         c.client(),
-        own + " (key " + inodeLookup.client().name() + ")",
+        withKey(c.label()),
         c.number(),
         c.step(),
         c.outcome(),
         c.hasChanged(),
         c.replyTo(),
         inodeLookup.client().name());
+  }
+
+  private String withKey(String label) {
+    return TlsErrorMessages.printable(
+            label.substring(0, Math.min(label.length(), MAX_LABEL_LENGTH)))
+        + " (key "
+        + inodeLookup.client().name()
+        + ")";
   }
 
   /**
@@ -240,6 +255,11 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     return RequestedAccess.isAlwaysAllowed(command)
         ? AsyncResultCombinators.ok(command)
         : checkAccess(inode, command, found -> true);
+  }
+
+  private boolean mayExamine(InodePermissions directory) {
+    return PosixPermissions.may(
+        anyUserOfKey(), directory, PermissionBits.READ | PermissionBits.SEARCH);
   }
 
   private boolean mayLock(InodePermissions file) {
@@ -443,6 +463,10 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     Optional<UserIdTranslator> numbers = UserIdTranslator.of(grant);
     if (numbers.isEmpty() || !(reply instanceof Result.Ok<?>(Object value))) {
       return reply;
+    }
+    if (value instanceof TrashPage page) {
+      return Result.ok(
+          numbers.get().toClient(page.visibleTo(UserIdentity.of(grant, OptionalInt.empty()))));
     }
     return Result.ok(
         value instanceof byte[] acl

@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.policy.AccessOperation;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.BufferedMetadataChange;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
@@ -47,6 +48,9 @@ record RequestedAccess(AccessOperation operation, long inode, String name, Optio
       case VolumeCommand.ClaimLocks c -> of(AccessOperation.READ_ATTRIBUTES, c.inode(), uid);
       case VolumeCommand.TellLocks c -> of(AccessOperation.READ_ATTRIBUTES, c.inode(), uid);
       case VolumeCommand.FindLock c -> of(AccessOperation.READ_ATTRIBUTES, c.inode(), uid);
+      case VolumeCommand.SumDirectory c -> of(AccessOperation.LIST, c.inode(), uid);
+      case VolumeCommand.Trash(TrashRequest.ListEntries c) ->
+          of(AccessOperation.LIST, c.directory(), uid);
       case VolumeCommand.Vouch c -> of(AccessOperation.WRITE, c.writer().inode(), uid);
       default -> List.of();
     };
@@ -91,6 +95,8 @@ record RequestedAccess(AccessOperation operation, long inode, String name, Optio
       case VolumeCommand.RemoveXattr c ->
           of(AccessOperation.CHANGE_ATTRIBUTES, c.inode(), c.name(), uid);
       case VolumeCommand.ReportSize c -> of(AccessOperation.WRITE, c.inode(), uid);
+      case VolumeCommand.Restore c -> of(AccessOperation.CREATE, c.directory(), c.name(), uid);
+      case VolumeCommand.PurgeTrash c -> of(AccessOperation.DELETE, c.directory(), uid);
       case VolumeCommand.Retire _ -> of(AccessOperation.DELETE, FileId.ROOT_INODE, uid);
     };
   }

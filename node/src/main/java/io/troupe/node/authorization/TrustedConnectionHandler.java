@@ -53,6 +53,7 @@ record TrustedConnectionHandler(
       }
       case ClientRequestEnvelope.ToMember _,
           ClientRequestEnvelope.ToReplica _,
+          ClientRequestEnvelope.GetActivity _,
           ClientRequestEnvelope.ToDirectory _ ->
           gateway.tell(command);
       case ClientRequestEnvelope.Stay c ->

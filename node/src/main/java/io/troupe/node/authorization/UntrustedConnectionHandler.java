@@ -17,12 +17,14 @@ import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.metrics.RecentNodeActivity;
 import io.troupe.actors.policy.PolicyRegistry;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.CertificateSubject;
 import io.troupe.actors.security.TlsContext;
 import io.troupe.actors.security.TlsErrorMessages;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
@@ -56,7 +58,8 @@ record UntrustedConnectionHandler(
     CapabilitySigner signer,
     SessionProxyRegistry sessions,
     SearchPermissionCache searchPermissions,
-    PolicyRegistry policies)
+    PolicyRegistry policies,
+    RecentNodeActivity activity)
     implements ClientRequestDispatcher.ConnectionHandler {
   /** The client has retried by then. */
   private static final Duration MRC_TIMEOUT = Duration.ofSeconds(5);
@@ -130,7 +133,10 @@ record UntrustedConnectionHandler(
       case ClientRequestEnvelope.ToFile c -> Optional.of(c.file().partition());
       case ClientRequestEnvelope.ToReplica c -> Optional.of(c.file().whole().partition());
       case ClientRequestEnvelope.Use c -> Optional.of(c.file().partition());
-      case ClientRequestEnvelope.ToDirectory _, ClientRequestEnvelope.Stay _ -> Optional.empty();
+      case ClientRequestEnvelope.ToDirectory _,
+          ClientRequestEnvelope.Stay _,
+          ClientRequestEnvelope.GetActivity _ ->
+          Optional.empty();
     };
   }
 
@@ -196,6 +202,7 @@ record UntrustedConnectionHandler(
             () -> auditEntry(authorizer, c),
             replyTo);
       }
+      case ClientRequestEnvelope.GetActivity _ -> replyTo.tell(Result.ok(activity.report()));
       case ClientRequestEnvelope.Use c -> issueCapability(c, replyTo);
     }
   }
@@ -481,24 +488,36 @@ record UntrustedConnectionHandler(
       public AuthorizedInodeLookup.ProtectionSource at(int snapshot) {
         return (file, name) -> readFromSnapshot(snapshot, file, name);
       }
+
+      @Override
+      public <T> CompletionStage<Result<T>> askTrash(
+          FileId file, Function<ActorRef<Result<T>>, TrashRequest> request) {
+        return askMaster(
+            ClusterFeature.TRASH, file.partition(), r -> new VolumeCommand.Trash(request.apply(r)));
+      }
     };
   }
 
   private CompletionStage<Result<InodePermissions>> readFromSnapshot(
       int snapshot, FileId file, Name name) {
-    if (!ClusterFeature.SNAPSHOTS.isEnabled(dirViewCache.view())) {
+    return askMaster(
+        ClusterFeature.SNAPSHOTS,
+        file.partition(),
+        r ->
+            new VolumeCommand.At(snapshot, new VolumeCommand.GetProtection(file.inode(), name, r)));
+  }
+
+  private <T> CompletionStage<Result<T>> askMaster(
+      ClusterFeature feature,
+      PartitionId partition,
+      Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    if (!feature.isEnabled(dirViewCache.view())) {
       return AsyncResultCombinators.failed(
-          Errno.EAGAIN, "snapshots require all nodes to be upgraded");
+          Errno.EAGAIN, "this request requires all nodes to be upgraded");
     }
-    return dirViewCache.view().partition(file.partition()).isEmpty()
-        ? refuseUnlisted(file.partition())
-        : eagainOnFailure(
-            entities.ask(
-                file.partition(),
-                r ->
-                    new VolumeCommand.At(
-                        snapshot, new VolumeCommand.GetProtection(file.inode(), name, r)),
-                MRC_TIMEOUT));
+    return dirViewCache.view().partition(partition).isEmpty()
+        ? refuseUnlisted(partition)
+        : eagainOnFailure(entities.ask(partition, command, MRC_TIMEOUT));
   }
 
   private <T> CompletionStage<Result<T>> refuseUnlisted(PartitionId partition) {

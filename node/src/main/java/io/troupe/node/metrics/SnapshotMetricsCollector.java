@@ -5,11 +5,9 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.troupe.actors.snapshot.BackupSnapshotName;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
 import java.time.InstantSource;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -36,25 +34,12 @@ record SnapshotMetricsCollector(Supplier<Map<String, SnapshotList>> byVolume, In
               list.schedule()
                   .ifPresent(
                       s -> intervals.dataPoint(point(labels, (double) s.every().toSeconds())));
-              lastBackups(list)
+              list.lastBackups()
                   .forEach(
                       (id, snapshot) ->
                           backups.dataPoint(point(labels.add("repository", id), ageOf(snapshot))));
             });
     return MetricSnapshots.of(ages.build(), intervals.build(), backups.build());
-  }
-
-  /**
-   * A backup removes the oldest snapshot of its repository only when it has stored all files. That
-   * snapshot therefore belongs to the last such backup, or else to the first attempt.
-   */
-  private static Map<String, SnapshotInfo> lastBackups(SnapshotList list) {
-    Map<String, SnapshotInfo> oldest = new HashMap<>();
-    for (SnapshotInfo snapshot : list.snapshots()) {
-      BackupSnapshotName.of(snapshot)
-          .ifPresent(name -> oldest.putIfAbsent(name.repository(), snapshot));
-    }
-    return oldest;
   }
 
   private double ageOf(SnapshotInfo snapshot) {

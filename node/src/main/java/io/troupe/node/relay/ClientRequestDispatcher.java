@@ -223,7 +223,10 @@ public final class ClientRequestDispatcher implements ClientRequestHandler {
       case ClientRequestEnvelope.ToFile c -> entities.masterOf(c.file().partition());
       case ClientRequestEnvelope.ToReplica c -> entities.nodeOf(c.osd());
       case ClientRequestEnvelope.Use c -> entities.masterOf(c.file().partition());
-      case ClientRequestEnvelope.ToDirectory _, ClientRequestEnvelope.Stay _ -> Optional.empty();
+      case ClientRequestEnvelope.ToDirectory _,
+          ClientRequestEnvelope.Stay _,
+          ClientRequestEnvelope.GetActivity _ ->
+          Optional.empty();
     };
   }
 }

@@ -159,7 +159,7 @@ public final class NodeRuntime implements AutoCloseable {
                           osd.map(OsdRole::scrubResults)
                               .orElse(BackgroundDataScrubber.ScrubStats.NOTHING),
                       () -> osd.map(OsdRole::redirectedReadsServed).orElse(0L),
-                      ClientOperationMetrics.of(system).orElseThrow(),
+                      ClientOperationMetrics.of(system),
                       new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read,
                       () -> MrcRole.storedSnapshots(dirViewCache, store),
                       () -> osd.map(OsdRole::codingStatus).orElse(Map.of()),

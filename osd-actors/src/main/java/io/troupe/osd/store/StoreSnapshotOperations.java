@@ -168,7 +168,9 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
               index.markers(volume, set.oldestAfter(0), Integer.MAX_VALUE, position, limit);
           Map<Integer, Long> bytes = new TreeMap<>();
           Map<Long, Integer> lastSnapshots = new HashMap<>();
+          long heldBytes = 0;
           for (VersionIndex.Marker marker : page) {
+            heldBytes += heldBytes(index, marker);
             int reader = set.newestUpTo(marker.id().snapshot());
             bytes.merge(reader, exclusiveBytes(index, set, marker, reader), Long::sum);
             int last =
@@ -182,8 +184,16 @@ public record StoreSnapshotOperations(ObjectStore store, VolumeId volume) {
               bytes.entrySet().stream()
                   .map(e -> new StoreSnapshotRequest.ExclusiveBytes(e.getKey(), e.getValue()))
                   .toList(),
-              next(page, limit));
+              next(page, limit),
+              heldBytes);
         });
+  }
+
+  private long heldBytes(VersionIndex index, VersionIndex.Marker marker) {
+    int number = marker.id().snapshot();
+    return index.of(file(marker.inode()), marker.id().object(), number, number).stream()
+        .mapToLong(version -> (long) version.allocated().cardinality() * BlockMap.BLOCK_BYTES)
+        .sum();
   }
 
   /** Returns the newest snapshot that may have a file, or 0. */

@@ -1,0 +1,42 @@
+package io.troupe.actors.trash;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.permission.UserIdentity;
+import java.util.Optional;
+
+/**
+ * A name that was removed from a directory.
+ *
+ * @param removedMicros when the MRC removed it, since the epoch; unique in the directory
+ * @param directoryOwner the directory's owner at that time
+ * @param directoryMtime the directory's mtime just before
+ * @param attributes empty if the inode has been purged
+ */
+public record TrashEntry(
+    Name name,
+    long inode,
+    long removedMicros,
+    int directoryOwner,
+    FileTime directoryMtime,
+    Optional<Attributes> attributes) {
+  public TrashEntry with(Optional<Attributes> found) {
+    return new TrashEntry(name, inode, removedMicros, directoryOwner, directoryMtime, found);
+  }
+
+  public boolean isDirectory() {
+    return attributes.filter(Attributes::isDirectory).isPresent();
+  }
+
+  /**
+   * Whether a user may see, restore and purge this entry, given access to its directory. That
+   * access alone is not enough, because the directory may have been closed to the user at the
+   * removal.
+   */
+  public boolean belongsTo(UserIdentity user) {
+    return user.isRoot()
+        || user.users().test(directoryOwner)
+        || attributes.filter(user::owns).isPresent();
+  }
+}
