@@ -43,7 +43,7 @@ public final class IntervalConverter implements ITypeConverter<Duration> {
   }
 
   /** Uses the largest unit that divides the interval. */
-  static String format(Duration interval) {
+  public static String format(Duration interval) {
     IntervalUnit unit =
         UNITS.stream()
             .filter(u -> interval.toSeconds() % u.seconds() == 0)

@@ -71,6 +71,8 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
           "add metadata partitions until the volume has N, at most 64; only new directories use them")
   private @Nullable Integer partitions;
 
+  @Mixin private final TrashOption trash = new TrashOption();
+
   @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -84,13 +86,14 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     if (durability == null
         && audit == null
+        && !trash.isGiven()
         && partitions == null
         && snapshotDirectory == null
         && policies.given().isEmpty()
         && policies.sites().isEmpty()) {
       throw new ParameterException(
           spec.commandLine(),
-          "nothing to change: specify --durability, --audit, --snapshot-dir, --partitions, --sites, --placement, --replica-selection or --authorization");
+          "nothing to change: specify --durability, --audit, --trash, --snapshot-dir, --partitions, --sites, --placement, --replica-selection or --authorization");
     }
     if (snapshotDirectory != null) {
       changeSnapshotDirectory(snapshotDirectory);
@@ -123,6 +126,7 @@ public final class ChangeVolumeCommand implements Callable<Integer> {
       if (partitions != null) {
         addPartitions(troupe, partitions);
       }
+      trash.apply(troupe, name).ifPresent(System.out::println);
       MetadataDurability wanted = durability;
       if (wanted != null) {
         troupe.awaitWithRetry(() -> troupe.admin().changeDurability(name, wanted));

@@ -128,6 +128,8 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       description = "group of the root directory (default: the current group)")
   private @Nullable Integer gid;
 
+  @Mixin private final TrashOption trash = new TrashOption();
+
   @Mixin private final VolumePolicyOptions policies = new VolumePolicyOptions();
 
   @Override
@@ -176,6 +178,7 @@ public final class MakeVolumeCommand implements Callable<Integer> {
       Redundancy redundancy =
           code != null ? Redundancy.of(code) : new Redundancy(v.policy().replicas());
       System.out.println(describe(v, redundancy));
+      trash.apply(troupe, name).ifPresent(System.err::println);
       System.err.println(faultTolerance(troupe, v, redundancy)); // scripts parse standard output
     }
     return 0;

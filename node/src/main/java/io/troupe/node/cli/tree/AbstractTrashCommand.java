@@ -1,0 +1,73 @@
+package io.troupe.node.cli.tree;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileNameTextEncoding;
+import io.troupe.actors.permission.UserIdentity;
+import io.troupe.actors.trash.TrashUsage;
+import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.node.cli.connection.CliConnection;
+import io.troupe.node.cli.connection.ClusterAddressOptions;
+import io.troupe.node.cli.connection.CommonOptions;
+import io.troupe.node.runtime.ProcessUser;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** The arguments and the connection that the subcommands of {@code troupe trash} share. */
+abstract class AbstractTrashCommand implements Callable<Integer> {
+  @ParentCommand private CommonOptions.@Nullable Provider parent;
+  @Mixin private final ClusterAddressOptions cluster = new ClusterAddressOptions();
+
+  @Parameters(paramLabel = "PATH", description = TreeArgument.DESCRIPTION + "; it need not exist")
+  private String path = "";
+
+  @Option(names = "--json", description = "print JSON")
+  boolean json;
+
+  final PathProblems problems = new PathProblems();
+
+  @Override
+  public final Integer call() throws IOException, InterruptedException {
+    TreeArgument target = TreeArgument.parse(path);
+    try (CliConnection troupe =
+        CliConnection.connectAdmin(
+            target.cluster(cluster), CommonOptions.of(parent).load(ConfigFactory.empty()))) {
+      run(target.open(troupe), target);
+    }
+    return problems.exitCode();
+  }
+
+  abstract void run(VolumeAdmin volume, TreeArgument target);
+
+  /**
+   * The servers apply the rule of ownership to a restricted key. With another key, a path in a
+   * mount gets the same rule, as the kernel's checks apply to that mount.
+   */
+  static TrashWalk walk(VolumeAdmin volume, TreeArgument target, boolean skipsLiveTarget) {
+    int uid = ProcessUser.current().uid();
+    Optional<UserIdentity> user =
+        target
+            .mounted()
+            .filter(_ -> !volume.isRestricted())
+            .map(_ -> new UserIdentity("caller", other -> other == uid, _ -> false));
+    return new TrashWalk(volume, target, user, skipsLiveTarget);
+  }
+
+  /** Says why a walk may have found nothing. */
+  static String nothingFound(VolumeAdmin volume, TreeArgument target) {
+    boolean isOff =
+        DirectoryTasks.await(volume.trashUsage(volume.rootPartition()))
+                instanceof Result.Ok<TrashUsage>(TrashUsage usage)
+            && usage.retention().isZero();
+    return isOff
+        ? "volume %1$s has no trash; to keep future removals: troupe chvol %1$s --trash 1d"
+            .formatted(target.volume())
+        : "the trash has nothing of yours at or below " + FileNameTextEncoding.quote(target.text());
+  }
+}
