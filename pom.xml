@@ -66,11 +66,14 @@
     <aircompressor.version>3.7</aircompressor.version>
     <awssdk.version>2.59.7</awssdk.version>
     <jetty.version>12.1.15</jetty.version>
+    <!-- ConsoleHandler names this version in the path of its files. -->
+    <uplot.version>1.6.30</uplot.version>
 
     <junit.version>5.14.1</junit.version>
     <assertj.version>3.27.6</assertj.version>
     <jqwik.version>1.9.3</jqwik.version>
     <prometheus.version>1.10.0</prometheus.version>
+    <selenium.version>4.53.0</selenium.version>
     <sshd.version>2.20.1</sshd.version>
     <japicmp.version>0.27.0</japicmp.version>
     <archunit.version>1.4.1</archunit.version>
@@ -214,6 +217,16 @@
         <groupId>org.eclipse.jetty</groupId>
         <artifactId>jetty-server</artifactId>
         <version>${jetty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
       </dependency>
       <dependency>
         <groupId>com.esotericsoftware.kryo</groupId>

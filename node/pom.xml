@@ -39,6 +39,14 @@
       <artifactId>troupe-s3</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.eclipse.jetty</groupId>
+      <artifactId>jetty-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>uplot</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
     </dependency>
@@ -136,6 +144,13 @@
                   <excludes>
                     <exclude>org/eclipse/jetty/util/preventers/**</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <artifact>org.webjars.npm:uplot</artifact>
+                  <includes>
+                    <include>**/LICENSE</include>
+                    <include>**/dist/*.min.*</include>
+                  </includes>
                 </filter>
                 <filter>
                   <!-- Thirty copies of the Apache License, which other libraries already bring. -->

@@ -16,7 +16,16 @@ final class HelpExamples {
       troupe mkvol archive --code 4+1
       troupe lsvol --node head
       troupe chvol home --audit on
+      troupe chvol home --trash 7d
       troupe rmvol scratch
+      troupe du /mnt/home/projects --depth 2
+      troupe trash list /mnt/home/projects
+      troupe trash restore /mnt/home/projects/thesis
+      troupe trash restore home:/notes.txt --as notes.old.txt
+      troupe trash empty /mnt/home/scratch
+      troupe console --node head
+      troupe top --by client
+      troupe top /mnt/home
       troupe mount home /mnt/home --node head --key laptop.pem --background
       troupe mount --backup /backup/home /mnt/backups
       troupe umount /mnt/home

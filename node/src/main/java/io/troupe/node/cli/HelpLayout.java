@@ -37,13 +37,16 @@ final class HelpLayout {
                   "replicas",
                   "code",
                   "quota",
+                  "du",
                   "info",
                   "watch")),
-          new Group("Snapshots and backup", List.of("snapshot", "backup")),
+          new Group("Trash, snapshots and backup", List.of("trash", "snapshot", "backup")),
           new Group(
               "Cluster",
               List.of(
                   "status",
+                  "console",
+                  "top",
                   "osd",
                   "partition",
                   "directory",

@@ -17,6 +17,7 @@ import io.troupe.node.cli.lsm.OfflineLsmToolsCommand;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
 import io.troupe.node.cli.plugins.PluginsCommand;
+import io.troupe.node.cli.process.ConsoleCommand;
 import io.troupe.node.cli.process.DoctorCommand;
 import io.troupe.node.cli.process.MountCommand;
 import io.troupe.node.cli.process.RemountCommand;
@@ -28,6 +29,9 @@ import io.troupe.node.cli.process.UnmountCommand;
 import io.troupe.node.cli.session.SessionCommand;
 import io.troupe.node.cli.share.ShareCommand;
 import io.troupe.node.cli.snapshot.SnapshotCommand;
+import io.troupe.node.cli.top.TopCommand;
+import io.troupe.node.cli.tree.DiskUsageCommand;
+import io.troupe.node.cli.tree.TrashCommand;
 import io.troupe.node.cli.volume.ChangeVolumeCommand;
 import io.troupe.node.cli.volume.CodeVolumeCommand;
 import io.troupe.node.cli.volume.FileInfoCommand;
@@ -87,6 +91,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ReplicaCountCommand.class,
       CodeVolumeCommand.class,
       SnapshotCommand.class,
+      TrashCommand.class,
+      DiskUsageCommand.class,
       DirMembershipCommand.class,
       OsdAdminCommand.class,
       MaintenanceCommand.class,
@@ -102,6 +108,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       PrintAuditLogCommand.class,
       PluginsCommand.class,
       StatusCommand.class,
+      TopCommand.class,
+      ConsoleCommand.class,
       DoctorCommand.class,
       ShowConfigCommand.class,
       OfflineLsmToolsCommand.class,

@@ -104,25 +104,34 @@ public final class ClusterHealthWarnings {
     }
   }
 
+  private static boolean isMetadataMember(ClusterView view, NodeRegistration r) {
+    return ReplicationGroupCatalogEntry.active(view)
+        .anyMatch(
+            g ->
+                g.role() != Role.OSD
+                    && g.record().isReplicated()
+                    && g.record().keepers().contains(r.node()));
+  }
+
+  /** Returns the command that gives up a lost node. */
+  static String removalCommand(ClusterView view, NodeRegistration r) {
+    if (isMetadataMember(view, r)) {
+      return "troupe node replace %s NEW".formatted(r.node());
+    }
+    return (r.roles().equals(List.of(Role.OSD)) ? "troupe osd remove " : "troupe decommission ")
+        + r.node();
+  }
+
   private void offline(NodeRegistration r) {
-    String replace = "troupe node replace %s NEW".formatted(r.node());
-    boolean isMember =
-        ReplicationGroupCatalogEntry.active(view)
-            .anyMatch(
-                g ->
-                    g.role() != Role.OSD
-                        && g.record().isReplicated()
-                        && g.record().keepers().contains(r.node()));
     if (r.isGivenUp()) {
-      if (isMember) {
+      if (isMetadataMember(view, r)) {
         lines.add(
-            "node %s was decommissioned but is still a member: %s".formatted(r.address(), replace));
+            "node %s was decommissioned but is still a member: %s"
+                .formatted(r.address(), removalCommand(view, r)));
       }
     } else if (replicaSetHealth.unavailableSetsOf(r.node()) > 0 || coding.mayNeed(r.node())) {
       lines.add("node %s is offline, and data is unavailable: restart it".formatted(r.address()));
     } else if (!view.isInMaintenance(r.node()) || OsdTableRow.mayHaveUnreplicatedFiles(view, r)) {
-      String remove =
-          r.roles().equals(List.of(Role.OSD)) ? "troupe osd remove " : "troupe decommission ";
       lines.add(
           "node %s is offline%s; if it is permanently lost: %s"
               .formatted(
@@ -130,7 +139,7 @@ public final class ClusterHealthWarnings {
                   OsdTableRow.mayHaveUnreplicatedFiles(view, r)
                       ? ", and its unreplicated files are unavailable"
                       : "",
-                  isMember ? replace : remove + r.node()));
+                  removalCommand(view, r)));
     }
   }
 

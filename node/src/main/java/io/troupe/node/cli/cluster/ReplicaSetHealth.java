@@ -171,6 +171,17 @@ final class ReplicaSetHealth {
       all.put("endangeredFiles", files.getSum());
     }
     estimatedTimeLeft().ifPresent(d -> all.put("secondsLeft", d.toSeconds()));
+    List<ReplicaSet> recovering =
+        degraded.stream().filter(s -> !isUnchecked(s) && !backfilling(s).isEmpty()).toList();
+    all.put("backfilling", recovering.size());
+    all.put(
+        "backfillPercent",
+        (int)
+            recovering.stream()
+                .flatMap(s -> backfilling(s).stream())
+                .mapToInt(MemberStatus::percent)
+                .average()
+                .orElse(0));
     return all;
   }
 

@@ -58,14 +58,9 @@ record SiteReport(
       ClusterView view,
       ClusterPolicies policies,
       List<PartitionStatus> partitions,
-      CodedSetsReport coding)
+      CodedSetsReport coding,
+      DataLocations data)
       throws InterruptedException {
-    boolean hasCaches =
-        policies.nodes().stream().anyMatch(n -> NodeLabels.mayBeCacheOnly(n.labels()));
-    DataLocations data =
-        hasCaches || !policies.siteNames().isEmpty()
-            ? DataLocations.fetch(troupe, view)
-            : DataLocations.NONE;
     List<SiteOutage> outages = SiteOutage.all(view, policies, partitions, coding);
     if (policies.siteNames().size() < 2) {
       return new SiteReport(
@@ -92,6 +87,17 @@ record SiteReport(
                 .completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS));
     return new SiteReport(
         view, policies, distances, partitions, Map.copyOf(roots), coding, data, outages);
+  }
+
+  /** Asks the stores only in a cluster where the location of data can be wrong. */
+  static DataLocations fetchLocations(
+      CliConnection troupe, ClusterView view, ClusterPolicies policies)
+      throws InterruptedException {
+    boolean hasCaches =
+        policies.nodes().stream().anyMatch(n -> NodeLabels.mayBeCacheOnly(n.labels()));
+    return hasCaches || !policies.siteNames().isEmpty()
+        ? DataLocations.fetch(troupe, view)
+        : DataLocations.NONE;
   }
 
   private static Stream<RegisteredVolume> active(ClusterView view) {

@@ -5,6 +5,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.config.SettingsSection;
+import io.troupe.node.console.ConsoleServer;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.OptimizingCompilerDelay;
 import io.troupe.s3.S3GatewaySettings;
@@ -64,6 +65,15 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
               + " 127.0.0.1:9000, or troupe.s3.listen if set")
   private @Nullable String s3;
 
+  @Option(
+      names = "--console",
+      paramLabel = "HOST:PORT",
+      arity = "0..1",
+      description =
+          "also serve the web console, and print its address; without an address, on "
+              + ConsoleServer.DEFAULT_ADDRESS)
+  private @Nullable String console;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     Map<String, Object> overrides = new HashMap<>();
@@ -91,6 +101,7 @@ public final class SingleNodeUpCommand implements Callable<Integer> {
             List.of(node -> node.makeVolumeIfMissing(volume)),
             List.of(
                 s3 == null ? _ -> {} : new QuickStartS3(options, volume),
+                console == null ? _ -> {} : new QuickStartConsole(options, console),
                 node -> new VolumeMountArgument(volume, mount).mountOn(node, consistency.value())),
             List.of(
                 node -> {

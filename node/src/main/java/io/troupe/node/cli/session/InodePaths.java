@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Finds the paths of inodes. Each search scans the volume's names, so all share one time limit. */
-final class InodePaths {
+public final class InodePaths {
   private static final Duration TIME_LIMIT = Duration.ofSeconds(10);
 
   private final CliConnection troupe;
@@ -23,13 +23,13 @@ final class InodePaths {
   private final Deadline deadline = Deadline.after(TIME_LIMIT);
   private final Map<Long, Optional<String>> known = new HashMap<>();
 
-  InodePaths(CliConnection troupe, RegisteredVolume volume) {
+  public InodePaths(CliConnection troupe, RegisteredVolume volume) {
     this.troupe = troupe;
     this.resolver = new InodePathResolver(this::findName, volume);
   }
 
   /** Returns empty for an unlinked file, and after the time limit. */
-  Optional<String> of(long inode) throws InterruptedException {
+  public Optional<String> of(long inode) throws InterruptedException {
     if (!known.containsKey(inode)) {
       known.put(
           inode,

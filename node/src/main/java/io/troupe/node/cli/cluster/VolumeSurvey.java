@@ -1,0 +1,77 @@
+package io.troupe.node.cli.cluster;
+
+import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterPolicies;
+import io.troupe.actors.directory.ClusterView;
+import io.troupe.actors.directory.RegisteredVolume;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.time.Deadline;
+import io.troupe.node.cli.connection.CliConnection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The part of a {@link ClusterReport} that asks every partition and store. It changes slowly, so
+ * the console repeats it less often.
+ */
+public final class VolumeSurvey {
+  public static final VolumeSurvey NONE = new VolumeSurvey(Map.of(), DataLocations.NONE, List.of());
+
+  private static final Duration TIME_LIMIT = Duration.ofSeconds(4);
+  private static final int VOLUMES_AT_ONCE = 16;
+
+  /** Lacks the volumes that did not answer in time. */
+  final Map<VolumeId, VolumeHoldings> holdings;
+
+  final DataLocations locations;
+  final List<String> warnings;
+
+  private VolumeSurvey(
+      Map<VolumeId, VolumeHoldings> holdings, DataLocations locations, List<String> warnings) {
+    this.holdings = holdings;
+    this.locations = locations;
+    this.warnings = warnings;
+  }
+
+  public static VolumeSurvey fetch(CliConnection troupe) throws InterruptedException {
+    ClusterView view = troupe.await(troupe.admin().clusterView());
+    ClusterPolicies policies = troupe.await(troupe.admin().policies());
+    Map<VolumeId, VolumeHoldings> holdings = new ConcurrentHashMap<>();
+    Deadline deadline = Deadline.after(TIME_LIMIT);
+    ExecutorService threads =
+        Executors.newFixedThreadPool(VOLUMES_AT_ONCE, Thread.ofVirtual().factory());
+    try {
+      for (RegisteredVolume volume : view.volumes()) {
+        if (canAnswer(view, volume)) {
+          // A failure leaves the volume out.
+          var unused =
+              threads.submit(
+                  () ->
+                      holdings.put(
+                          volume.id(),
+                          VolumeHoldings.fetch(troupe.admin(), view, volume, deadline)));
+        }
+      }
+      threads.shutdown();
+      List<String> warnings = LostAndFoundWarnings.fetch(troupe, view);
+      DataLocations locations = SiteReport.fetchLocations(troupe, view, policies);
+      boolean unused =
+          threads.awaitTermination(deadline.remaining().toMillis(), TimeUnit.MILLISECONDS);
+      return new VolumeSurvey(Map.copyOf(holdings), locations, warnings);
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  private static boolean canAnswer(ClusterView view, RegisteredVolume volume) {
+    return ClusterFeature.TRASH.isEnabled(view)
+        && volume.state() == VolumeRecord.State.ACTIVE
+        && volume.partitions().stream().allMatch(p -> p.spare(view::isOnline) >= 0);
+  }
+}
