@@ -107,8 +107,7 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
               p.parent(),
               p.last(),
               p.next());
-      case TrashPage p ->
-          new TrashPage(p.entries().stream().map(this::toClient).toList(), p.next());
+      case TrashPage p -> p.with(p.entries().stream().map(this::toClient).toList());
       default -> value;
     };
   }
@@ -125,7 +124,8 @@ public record UserIdTranslator(UidGidMap uids, UidGidMap gids, int fallbackGroup
         e.removedMicros(),
         toClient(uids, e.directoryOwner()),
         e.directoryMtime(),
-        e.attributes().map(this::toClient));
+        e.attributes().map(this::toClient),
+        e.isNameInUse());
   }
 
   private Attributes toClient(Attributes a) {

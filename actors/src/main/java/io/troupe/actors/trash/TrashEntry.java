@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param directoryOwner the directory's owner at that time
  * @param directoryMtime the directory's mtime just before
  * @param attributes empty if the inode has been purged
+ * @param isNameInUse whether the directory had this name again when the entry was listed
  */
 public record TrashEntry(
     Name name,
@@ -20,9 +21,17 @@ public record TrashEntry(
     long removedMicros,
     int directoryOwner,
     FileTime directoryMtime,
-    Optional<Attributes> attributes) {
-  public TrashEntry with(Optional<Attributes> found) {
-    return new TrashEntry(name, inode, removedMicros, directoryOwner, directoryMtime, found);
+    Optional<Attributes> attributes,
+    boolean isNameInUse) {
+  /** Creates an entry as it is stored. */
+  public TrashEntry(
+      Name name, long inode, long removedMicros, int directoryOwner, FileTime directoryMtime) {
+    this(name, inode, removedMicros, directoryOwner, directoryMtime, Optional.empty(), false);
+  }
+
+  public TrashEntry with(Optional<Attributes> found, boolean isInUse) {
+    return new TrashEntry(
+        name, inode, removedMicros, directoryOwner, directoryMtime, found, isInUse);
   }
 
   public boolean isDirectory() {

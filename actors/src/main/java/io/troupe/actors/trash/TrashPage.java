@@ -6,14 +6,20 @@ import java.util.List;
 /**
  * A page of a directory's trash, newest first.
  *
+ * @param hidden the number of entries that were left out because they belong to other users
  * @param next {@link TrashRequest.ListEntries#beforeMicros} for the next page; 0 after the last
  */
-public record TrashPage(List<TrashEntry> entries, long next) {
+public record TrashPage(List<TrashEntry> entries, int hidden, long next) {
   public TrashPage {
     entries = List.copyOf(entries);
   }
 
+  public TrashPage with(List<TrashEntry> changed) {
+    return new TrashPage(changed, hidden, next);
+  }
+
   public TrashPage visibleTo(UserIdentity user) {
-    return new TrashPage(entries.stream().filter(e -> e.belongsTo(user)).toList(), next);
+    List<TrashEntry> own = entries.stream().filter(e -> e.belongsTo(user)).toList();
+    return new TrashPage(own, hidden + entries.size() - own.size(), next);
   }
 }

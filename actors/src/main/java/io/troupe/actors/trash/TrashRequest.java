@@ -47,8 +47,12 @@ public sealed interface TrashRequest {
     }
   }
 
-  /** Between partitions: deletes an inode that is in the trash, because its entry was purged. */
-  record PurgeInode(long inode, ActorRef<Result<Done>> replyTo) implements TrashRequest {}
+  /**
+   * Between partitions: deletes an inode that is in the trash, because its entry in that directory
+   * was purged.
+   */
+  record PurgeInode(long inode, long directory, ActorRef<Result<Done>> replyTo)
+      implements TrashRequest {}
 
   /** For the request authorizer: gets the permissions of an inode that is live or in the trash. */
   record GetProtection(long inode, ActorRef<Result<InodePermissions>> replyTo)

@@ -9,6 +9,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
@@ -29,6 +30,7 @@ import io.troupe.actors.volume.DirectoryUsagePage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.SnapshotRequest;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.data.FileAllocationQueries;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.metadata.MetadataRpcClient;
 import io.troupe.gateway.rpc.ClusterRpcClient;
@@ -62,11 +64,6 @@ public final class VolumeAdmin {
     return cluster.grant().map(ClientKeyPermissions::root).orElse(FileId.ROOT_INODE);
   }
 
-  /** Whether the servers check this client's permissions. */
-  public boolean isRestricted() {
-    return cluster.isLimited();
-  }
-
   public PartitionId rootPartition() {
     return partitionOf(root());
   }
@@ -88,6 +85,12 @@ public final class VolumeAdmin {
         ClusterFeature.USAGE_REPORTS,
         partitionOf(directory),
         r -> new VolumeCommand.SumDirectory(directory, afterCookie, r));
+  }
+
+  /** Asks the OSDs for the size of a file without its holes. It is not retried. */
+  public CompletionStage<Result<Long>> allocatedBytes(Attributes file, ReplicaLocationList layout) {
+    return new FileAllocationQueries(cluster, mrc)
+        .countAllocatedBytes(new FileId(volume, file.inode()), layout, file.sizeBytes());
   }
 
   public CompletionStage<Result<VolumeUsage>> usage(PartitionId partition) {

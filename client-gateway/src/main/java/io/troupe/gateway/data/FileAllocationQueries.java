@@ -171,8 +171,7 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
         open,
         () -> {
           long size = open.content().sizeBytes();
-          return holes(open.file(), open.content().target().xlocs(), size)
-              .allocatedBytes(Integer.MAX_VALUE)
+          return countAllocatedBytes(open.file(), open.content().target().xlocs(), size)
               .thenApply(allocated -> allocated.map(bytes -> bytes < size));
         });
   }
@@ -217,6 +216,12 @@ public record FileAllocationQueries(ClusterRpcClient cluster, MetadataRpcClient 
             Result.failed(Errno.ETIMEDOUT, "an OSD did not reply"),
             STAT_TIMEOUT_MILLIS,
             TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns a file's allocated size, however many requests that takes. */
+  public CompletionStage<Result<Long>> countAllocatedBytes(
+      FileId file, ReplicaLocationList layout, long sizeBytes) {
+    return holes(file, layout, sizeBytes).allocatedBytes(Integer.MAX_VALUE);
   }
 
   private SparseFileScanner holes(FileId file, ReplicaLocationList layout, long sizeBytes) {

@@ -63,8 +63,7 @@ final class FuseReplyWriter {
     FuseEntryReply.renumber(r.memory(), at, session.notifier().roots());
     // The kernel never revives a directory that it has removed, so a restored one must look new.
     long restores = a.isDirectory() ? a.truncateEpoch() : 0;
-    FuseEntryReply.setGeneration(
-        r.memory(), at, session.fs().generation(a.inode()) + (restores << Integer.SIZE));
+    FuseEntryReply.setGeneration(r.memory(), at, session.fs().generation(a.inode()) + restores);
   }
 
   /**

@@ -154,15 +154,23 @@ public record TrashOperations(
       return notInTrash();
     }
     Result<Done> result =
-        tables.isLocal(c.inode()) ? purgeInode(c.inode()) : NamespaceReader.done();
+        tables.isLocal(c.inode()) ? purgeInode(c.inode(), c.directory()) : NamespaceReader.done();
     if (result instanceof Result.Ok<Done>) {
       trash.removeEntry(c.directory(), c.removedMicros());
     }
     return result;
   }
 
+  /**
+   * Deletes an inode because a user has purged its entry in a directory. A file with hard links
+   * goes only with the name that was removed last, as it would without a trash.
+   */
+  public Result<Done> purgeInode(long inode, long directory) {
+    return trash.records().wasLastIn(inode, directory) ? purgeInode(inode) : NamespaceReader.done();
+  }
+
   /** Deletes an inode if the trash holds it. An orphan is deleted at its last close. */
-  public Result<Done> purgeInode(long inode) {
+  private Result<Done> purgeInode(long inode) {
     if (tables.hasTransactionLock(inode)) {
       return NamespaceReader.lockedByTransaction("inode " + inode); // it may be about to get a name
     }

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * <pre>
  * header | 0 |                          → | format (u8) | retention, last time, inodes, bytes (i64 each) |
  * entry  | 1 | directory | ~time |      → | inode (i64) | directory's uid (i32) | its mtime (i64, i32) | name |
- * inode  | 2 | inode |                  → | time (i64) |
+ * inode  | 2 | inode |                  → | time, directory of its last name (i64 each) |
  * queue  | 3 | time | 1 or 2 | number | → nothing: the entries (by directory) and inodes, oldest first
  * </pre>
  *
@@ -112,11 +112,11 @@ record TrashRecords(PartitionMetadataReader tables, MetadataKeyValueReader recor
     int owner = in.getInt();
     FileTime mtime = new FileTime(in.getLong(), in.getInt());
     Name name = Name.of(Arrays.copyOfRange(value, in.position(), value.length));
-    return new TrashEntry(name, inode, micros, owner, mtime, Optional.empty());
+    return new TrashEntry(name, inode, micros, owner, mtime);
   }
 
-  static byte[] encodeTime(long micros) {
-    return ByteBuffer.allocate(8).putLong(micros).array();
+  static byte[] encodeInode(long micros, long lastDirectory) {
+    return ByteBuffer.allocate(16).putLong(micros).putLong(lastDirectory).array();
   }
 
   Header header() {
@@ -138,6 +138,15 @@ record TrashRecords(PartitionMetadataReader tables, MetadataKeyValueReader recor
     return records
         .get(MetadataTableId.TRASH, inodeKey(inode))
         .map(v -> ByteBuffer.wrap(v).getLong());
+  }
+
+  /** Whether the trash holds an inode whose last name was, or may have been, in this directory. */
+  boolean wasLastIn(long inode, long directory) {
+    return records
+        .get(MetadataTableId.TRASH, inodeKey(inode))
+        .map(v -> ByteBuffer.wrap(v).getLong(8))
+        .filter(last -> last == 0 || last == directory)
+        .isPresent();
   }
 
   /** Returns a local inode that has a name or that the trash holds. */
@@ -162,8 +171,13 @@ record TrashRecords(PartitionMetadataReader tables, MetadataKeyValueReader recor
                 && found.size() < limit);
     return new TrashPage(
         found.stream()
-            .map(e -> e.with(restorable(e.inode()).map(InodeRecord::attributes)))
+            .map(
+                e ->
+                    e.with(
+                        restorable(e.inode()).map(InodeRecord::attributes),
+                        tables.dentry(directory, e.name()).isPresent()))
             .toList(),
+        0,
         found.size() < limit ? 0 : found.getLast().removedMicros());
   }
 

@@ -81,8 +81,7 @@ final class TrashWriter {
           MetadataTableId.TRASH,
           records.entryKey(directory.inode(), micros),
           TrashRecords.encode(
-              new TrashEntry(
-                  name, inode, micros, directory.uid(), directory.mtime(), Optional.empty())));
+              new TrashEntry(name, inode, micros, directory.uid(), directory.mtime())));
     }
   }
 
@@ -92,13 +91,17 @@ final class TrashWriter {
         MetadataTableId.TRASH, records.queueKey(new TrashRecords.Queued(micros, true, directory)));
   }
 
-  /** Holds an inode that has lost its last name, if the trash is on. */
-  void hold(long inode) {
+  /**
+   * Holds an inode that has lost its last name, if the trash is on.
+   *
+   * @param directory the directory of that name; 0 if it is unknown or does not matter
+   */
+  void hold(long inode, long directory) {
     if (isOn()) {
       overlay.put(
           MetadataTableId.TRASH,
           records.inodeKey(inode),
-          TrashRecords.encodeTime(enqueue(false, inode)));
+          TrashRecords.encodeInode(enqueue(false, inode), directory));
     }
   }
 

@@ -132,7 +132,7 @@ public final class UnlinkOperations {
 
   /** Removes an empty directory that has lost its name. */
   void dropDirectory(InodeRecord r) {
-    trash.hold(r.attributes().inode());
+    trash.hold(r.attributes().inode(), 0);
     removeInode(r);
   }
 
@@ -185,7 +185,7 @@ public final class UnlinkOperations {
       tables.put(tables.boundaryLinks().changed(left, trees, -1));
       return;
     }
-    trash.hold(inode);
+    trash.hold(inode, directory);
     if (r.attributes().isRegular()) {
       int flags = tables.flags(inode);
       if (r.pendingTruncate().isPresent() || mayBeOpen.test(inode)) {

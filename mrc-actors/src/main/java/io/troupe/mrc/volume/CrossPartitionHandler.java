@@ -229,7 +229,7 @@ final class CrossPartitionHandler implements LocalTransactionServices {
     } else {
       context.<Done>ask(
           number,
-          r -> new VolumeCommand.Trash(new TrashRequest.PurgeInode(c.inode(), r)),
+          r -> new VolumeCommand.Trash(new TrashRequest.PurgeInode(c.inode(), c.directory(), r)),
           c.replyTo()::tell);
     }
   }

@@ -48,7 +48,7 @@ record PartitionTrashService(
       case TrashRequest.PurgeInode c ->
           changes.accept(
               QueuedMetadataChange.<Done>reclaiming(
-                      n -> n.trash().purgeInode(c.inode()), c.replyTo()::tell)
+                      n -> n.trash().purgeInode(c.inode(), c.directory()), c.replyTo()::tell)
                   .unordered()
                   .synced());
     }
@@ -115,11 +115,13 @@ record PartitionTrashService(
       reply.orThrow().forEach(a -> found.put(a.inode(), a));
     }
     return Result.ok(
-        new TrashPage(
+        page.with(
             page.entries().stream()
                 .map(
-                    e -> e.with(e.attributes().or(() -> Optional.ofNullable(found.get(e.inode())))))
-                .toList(),
-            page.next()));
+                    e ->
+                        e.with(
+                            e.attributes().or(() -> Optional.ofNullable(found.get(e.inode()))),
+                            e.isNameInUse()))
+                .toList()));
   }
 }

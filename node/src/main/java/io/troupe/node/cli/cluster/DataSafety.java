@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -189,15 +188,19 @@ final class DataSafety {
   }
 
   private String weakestParts() {
-    return weakestRoles()
-        .map(
-            role ->
-                role == Role.OSD
-                    ? "file data"
-                    : role == Role.MRC
-                        ? "a volume's metadata"
-                        : "the cluster's directory service (DIR)")
-        .collect(Collectors.joining(" and "));
+    List<String> names =
+        weakestRoles()
+            .map(
+                role ->
+                    role == Role.OSD
+                        ? "file data"
+                        : role == Role.MRC
+                            ? "a volume's metadata"
+                            : "the cluster's directory service (DIR)")
+            .toList();
+    return names.size() < 2
+        ? String.join("", names)
+        : String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();
   }
 
   List<Action> actions() {

@@ -40,7 +40,7 @@ final class MountScreen implements TopCommand.Screen {
         byte[] name = Files.readAllBytes(Path.of("/proc/" + pid + "/comm"));
         return new Process(pid, new String(name, StandardCharsets.UTF_8).strip());
       } catch (IOException e) {
-        return new Process(thread, "(exited)");
+        return new Process(0, "(exited)");
       }
     }
 

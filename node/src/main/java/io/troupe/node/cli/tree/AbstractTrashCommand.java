@@ -46,16 +46,13 @@ abstract class AbstractTrashCommand implements Callable<Integer> {
   abstract void run(VolumeAdmin volume, TreeArgument target);
 
   /**
-   * The servers apply the rule of ownership to a restricted key. With another key, a path in a
-   * mount gets the same rule, as the kernel's checks apply to that mount.
+   * The servers show what the key's users own. A path in a mount narrows that to the calling user,
+   * because a mount's key often stands for all users of its machine.
    */
   static TrashWalk walk(VolumeAdmin volume, TreeArgument target, boolean skipsLiveTarget) {
     int uid = ProcessUser.current().uid();
     Optional<UserIdentity> user =
-        target
-            .mounted()
-            .filter(_ -> !volume.isRestricted())
-            .map(_ -> new UserIdentity("caller", other -> other == uid, _ -> false));
+        target.mounted().map(_ -> new UserIdentity("caller", other -> other == uid, _ -> false));
     return new TrashWalk(volume, target, user, skipsLiveTarget);
   }
 

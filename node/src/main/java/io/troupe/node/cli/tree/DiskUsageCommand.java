@@ -4,10 +4,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.gateway.client.VolumeAdmin;
-import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
@@ -19,8 +17,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -58,47 +54,17 @@ public final class DiskUsageCommand implements Callable<Integer> {
   @Option(names = "--json", description = "print JSON")
   private boolean json;
 
-  /** Connects to the OSDs when the first sparse file needs them, because that takes a moment. */
-  private static final class SparseFiles implements AutoCloseable {
-    private final Supplier<CliConnection> connect;
-    private final String volume;
-    private @Nullable CliConnection troupe;
-    private @Nullable VolumeFileSystem files;
-
-    SparseFiles(Supplier<CliConnection> connect, String volume) {
-      this.connect = connect;
-      this.volume = volume;
-    }
-
-    synchronized CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
-      if (files == null) {
-        troupe = connect.get();
-        files = DirectoryTasks.await(troupe.client().openFileSystem(volume));
-      }
-      return files.allocatedBytes(file);
-    }
-
-    @Override
-    public synchronized void close() {
-      if (troupe != null) {
-        troupe.close();
-      }
-    }
-  }
-
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (depth < 0) {
       throw new ParameterException(spec.commandLine(), "--depth must be 0 or more");
     }
     TreeArgument tree = TreeArgument.parse(path);
-    ClusterAddressOptions nodes = tree.cluster(cluster);
+
     Config config = CommonOptions.of(parent).load(ConfigFactory.empty());
     PathProblems problems = new PathProblems();
     DiskUsageWalk.Totals totals;
-    try (CliConnection troupe = CliConnection.connectAdmin(nodes, config);
-        SparseFiles sparse =
-            new SparseFiles(() -> CliConnection.connect(nodes, config), tree.volume());
+    try (CliConnection troupe = CliConnection.connectAdmin(tree.cluster(cluster), config);
         ProgressBar bar = ProgressBar.start("counting", "file", json)) {
       VolumeAdmin volume = tree.open(troupe);
       Result<Long> inode = TreeArgument.resolve(volume, tree.names());
@@ -108,7 +74,7 @@ public final class DiskUsageCommand implements Callable<Integer> {
       }
       ClusterView view = troupe.await(troupe.admin().clusterView());
       totals =
-          new DiskUsageWalk(volume, view, sparse::allocatedBytes, depth, bar.progress(), problems)
+          new DiskUsageWalk(volume, view, depth, bar.progress(), problems)
               .run(troupe.await(volume.describe(inode.orThrow())).orThrow(), tree.text());
     }
     if (json) {

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +52,6 @@ final class DiskUsageWalk {
 
   private final VolumeAdmin volume;
   private final ClusterView view;
-  private final Function<Attributes, CompletionStage<Result<Long>>> allocatedBytes;
   private final int maxDepth;
   private final Progress progress;
   private final PathProblems problems;
@@ -63,19 +61,16 @@ final class DiskUsageWalk {
   /**
    * Creates a walk.
    *
-   * @param allocatedBytes asks the OSDs for the size of a file without its holes
    * @param maxDepth the deepest directories that get their own totals
    */
   DiskUsageWalk(
       VolumeAdmin volume,
       ClusterView view,
-      Function<Attributes, CompletionStage<Result<Long>>> allocatedBytes,
       int maxDepth,
       Progress progress,
       PathProblems problems) {
     this.volume = volume;
     this.view = view;
-    this.allocatedBytes = allocatedBytes;
     this.maxDepth = maxDepth;
     this.progress = progress;
     this.problems = problems;
@@ -147,7 +142,7 @@ final class DiskUsageWalk {
     }
     long stored = a.sizeBytes();
     if (DirectoryUsagePage.mayHaveLargeHoles(a.sizeBytes(), file.gaplessBytes())) {
-      switch (DirectoryTasks.await(allocatedBytes.apply(a))) {
+      switch (DirectoryTasks.await(volume.allocatedBytes(a, file.xlocs().get()))) {
         case Result.Ok<Long>(Long bytes) -> stored = bytes;
         case Result.Failed<Long> f when PathProblems.isGone(f) -> stored = 0;
         case Result.Failed<Long> _ ->

@@ -8,6 +8,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.trash.TrashEntry;
 import io.troupe.backup.Progress;
 import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -42,6 +43,9 @@ final class TrashRestore {
   private final LongAdder directories = new LongAdder();
   private final LongAdder older = new LongAdder();
 
+  /** Shared by the versions of the target's parent. */
+  private final Set<Name> seenTarget = new HashSet<>();
+
   /** The removed directories above the target, with whether their restore has succeeded. */
   private final Map<Long, Boolean> ancestors = new HashMap<>();
 
@@ -50,7 +54,7 @@ final class TrashRestore {
    *
    * @param older the entries before the chosen time, and earlier versions of a name
    */
-  record Outcome(long files, long directories, long older) {}
+  record Outcome(Instant since, long files, long directories, long older) {}
 
   /**
    * Creates a restore.
@@ -70,17 +74,26 @@ final class TrashRestore {
     this.problems = problems;
   }
 
-  /** Returns when the last removal at or below the target began; empty if there was none. */
+  /**
+   * Returns when the last removal at or below the target began; empty if there was none. A file
+   * that was purged or replaced, as by an editor's save, counts only if there is nothing else.
+   */
   Optional<Instant> startOfLastRemoval() {
     NavigableSet<Long> seconds = new ConcurrentSkipListSet<>();
+    NavigableSet<Long> others = new ConcurrentSkipListSet<>();
     walk.run(
         problems,
-        _ ->
+        directory ->
             page -> {
-              page.forEach(e -> seconds.add(e.removedMicros() / MICROS_PER_SECOND));
+              for (TrashEntry e : page) {
+                boolean isReplaced =
+                    e.isNameInUse() && !e.isDirectory() && !walk.isParentOfTarget(directory);
+                (isReplaced || e.attributes().isEmpty() ? others : seconds)
+                    .add(e.removedMicros() / MICROS_PER_SECOND);
+              }
               return page;
             });
-    return startOfLastRun(seconds).map(Instant::ofEpochSecond);
+    return startOfLastRun(seconds.isEmpty() ? others : seconds).map(Instant::ofEpochSecond);
   }
 
   static Optional<Long> startOfLastRun(NavigableSet<Long> seconds) {
@@ -92,11 +105,11 @@ final class TrashRestore {
   Outcome run(Instant since) {
     long sinceMicros = ChronoUnit.MICROS.between(Instant.EPOCH, since);
     walk.run(problems, directory -> new DirectoryRestore(directory, sinceMicros));
-    return new Outcome(files.sum(), directories.sum(), older.sum());
+    return new Outcome(since, files.sum(), directories.sum(), older.sum());
   }
 
   /** Restores the removed directories on the path to the target. */
-  private synchronized boolean restoreAncestor(TrashWalk.Directory directory) {
+  private boolean restoreAncestor(TrashWalk.Directory directory) {
     if (directory.entry().isEmpty()) {
       return true;
     }
@@ -133,13 +146,14 @@ final class TrashRestore {
     private final TrashWalk.Directory directory;
     private final long sinceMicros;
     private final boolean isParentOfTarget;
-    private final Set<Name> seen = new HashSet<>();
+    private final Set<Name> seen;
     private Optional<FileTime> mtimeBefore = Optional.empty();
 
     DirectoryRestore(TrashWalk.Directory directory, long sinceMicros) {
       this.directory = directory;
       this.sinceMicros = sinceMicros;
       this.isParentOfTarget = walk.isParentOfTarget(directory);
+      this.seen = isParentOfTarget ? seenTarget : new HashSet<>();
     }
 
     @Override
@@ -173,10 +187,17 @@ final class TrashRestore {
 
     /** A directory that was never removed keeps the time of the restore, as after any change. */
     @Override
-    public void end() {
-      if (directory.entry().isPresent()
-          && !isParentOfTarget
-          && mtimeBefore.isPresent()
+    public void end(long hidden) {
+      if (directory.entry().isEmpty() || isParentOfTarget) {
+        return;
+      }
+      if (hidden > 0) {
+        problems.add(
+            directory.path(),
+            "its trash has %s of other users, which they or root can restore"
+                .formatted(Pluralizer.count(hidden, "name")));
+      }
+      if (mtimeBefore.isPresent()
           && DirectoryTasks.await(volume.setMtime(directory.inode(), mtimeBefore.get()))
               instanceof Result.Failed<Attributes> f) {
         problems.add(directory.path(), f);

@@ -68,17 +68,24 @@ final class TrashRestoreCommand extends AbstractTrashCommand {
       System.out.println(
           JsonOutput.of(
               Map.of(
-                  "files", o.files(),
-                  "directories", o.directories(),
-                  "older", o.older(),
-                  "failed", problems.count())));
+                  "since",
+                  o.since().toString(),
+                  "files",
+                  o.files(),
+                  "directories",
+                  o.directories(),
+                  "older",
+                  o.older(),
+                  "failed",
+                  problems.count())));
       return;
     }
     System.out.printf(
-        "restored %s and %d %s%n",
+        "restored %s and %d %s, removed since %s%n",
         Pluralizer.count(o.files(), "file"),
         o.directories(),
-        o.directories() == 1 ? "directory" : "directories");
+        o.directories() == 1 ? "directory" : "directories",
+        TrashListCommand.TIME.format(o.since()));
     if (o.older() > 0) {
       System.out.printf(
           "the trash still has %s there: see troupe trash list, and restore with --since or --as%n",

@@ -38,7 +38,8 @@ final class TrashWalk {
     /** Handles a page, and returns the entries into which the walk may descend. */
     List<TrashEntry> visit(List<TrashEntry> page);
 
-    default void end() {}
+    /** Follows the last page, with the number of entries that belong to other users. */
+    default void end(long hidden) {}
   }
 
   private final VolumeAdmin volume;
@@ -68,7 +69,10 @@ final class TrashWalk {
     return directory.depth() == target.names().size() - 1;
   }
 
-  /** Visits directories concurrently, each after the page that has its own entry. */
+  /**
+   * Visits directories concurrently, each after the page that has its own entry. The versions of a
+   * directory above the target are visited one after another, newest first.
+   */
   void run(PathProblems problems, Function<Directory, Visitor> visitors) {
     Pass pass = new Pass(problems, visitors);
     Directory root =
@@ -98,10 +102,14 @@ final class TrashWalk {
       }
       boolean isAboveTarget = directory.depth() < target.names().size() - 1;
       Visitor visitor = isAboveTarget ? page -> page : visitors.apply(directory);
+      long hidden = 0;
       for (long before = Long.MAX_VALUE; before != 0; ) {
-        Optional<TrashPage> page = read(directory, volume.listTrash(directory.inode(), before));
+        Optional<TrashPage> page =
+            read(directory, volume.listTrash(directory.inode(), before))
+                .map(p -> user.map(p::visibleTo).orElse(p));
+        hidden += page.map(TrashPage::hidden).orElse(0);
         List<TrashEntry> entries =
-            page.map(p -> user.map(p::visibleTo).orElse(p).entries()).orElse(List.of()).stream()
+            page.map(TrashPage::entries).orElse(List.of()).stream()
                 .filter(e -> only.isEmpty() || only.get().equals(e.name()))
                 .toList();
         visitor.visit(entries).stream()
@@ -109,7 +117,7 @@ final class TrashWalk {
             .forEach(e -> add(directory, e.name(), e.inode(), Optional.of(e)));
         before = page.map(TrashPage::next).orElse(0L);
       }
-      visitor.end();
+      visitor.end(hidden);
     }
 
     private void add(Directory parent, Name name, long inode, Optional<TrashEntry> entry) {
@@ -120,7 +128,11 @@ final class TrashWalk {
               parent.depth() + 1,
               Optional.of(parent),
               entry);
-      tasks.add(() -> visit(child));
+      if (child.depth() < target.names().size()) {
+        visit(child);
+      } else {
+        tasks.add(() -> visit(child));
+      }
     }
 
     private void addIfDirectory(Directory parent, Name name) {
