@@ -18,8 +18,10 @@ public record TrashPage(List<TrashEntry> entries, int hidden, long next) {
     return new TrashPage(changed, hidden, next);
   }
 
-  public TrashPage visibleTo(UserIdentity user) {
-    List<TrashEntry> own = entries.stream().filter(e -> e.belongsTo(user)).toList();
+  /** Returns the part that a user may see with a key whose root is this directory. */
+  public TrashPage visibleTo(UserIdentity user, long root) {
+    List<TrashEntry> own =
+        entries.stream().filter(e -> e.belongsTo(user) && e.isBelow(root)).toList();
     return new TrashPage(own, hidden + entries.size() - own.size(), next);
   }
 }

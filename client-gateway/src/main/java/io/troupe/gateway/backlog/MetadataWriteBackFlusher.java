@@ -17,8 +17,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -50,6 +52,10 @@ final class MetadataWriteBackFlusher {
   private boolean isScheduled;
   private boolean isClosed;
   private long pausedUntilNanos;
+
+  /** The inodes whose last names the queued changes remove, by the number of the change. */
+  private final NavigableMap<Long, Long> deletions = new TreeMap<>();
+
   private boolean isDirty;
   private final RejectedMetadataChangeTracker refused;
 
@@ -118,6 +124,9 @@ final class MetadataWriteBackFlusher {
                 ? backlog.addBeyondLimits(change.change(), change.subjects(), opens, nanos, note)
                 : backlog.add(change.change(), change.subjects(), opens, nanos, note));
     isDirty |= isAdded;
+    if (isAdded && change.deletesFile()) {
+      deletions.put(backlog.last(), change.attributes().inode());
+    }
     return isAdded;
   }
 
@@ -299,6 +308,9 @@ final class MetadataWriteBackFlusher {
     }
     MetadataWriteBackQueue.BatchOutcome outcome = backlog.onReply(upTo);
     context.holder().handedOver(outcome.subjects());
+    Map<Long, Long> stored = deletions.headMap(upTo, true);
+    stored.values().forEach(context.opens().get()::unlinkStored);
+    stored.clear();
     outcome.closed().forEach(context.opens().get()::close);
     completeWaiters(result);
     if (upTo >= batch.first() && upTo < batch.last()) {

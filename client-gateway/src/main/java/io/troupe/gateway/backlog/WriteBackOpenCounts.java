@@ -42,6 +42,9 @@ public interface WriteBackOpenCounts {
   /** A buffered change has removed the last name of the file. */
   default void unlinked(long inode) {}
 
+  /** The MRC has answered the change of {@link #unlinked}. */
+  default void unlinkStored(long inode) {}
+
   /** Releases a counted open. */
   void close(long inode);
 

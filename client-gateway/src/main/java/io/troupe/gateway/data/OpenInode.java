@@ -251,6 +251,7 @@ public final class OpenInode {
     opens++;
     releasedAt = null;
     existedAt = null;
+    isUnlinked = false;
   }
 
   /** Whether this client has written to the file since it last had no handle. */
@@ -280,6 +281,11 @@ public final class OpenInode {
   public void unlinked() {
     isUnlinked = true;
     sender.ifPresent(BufferedWriteSender::pump);
+  }
+
+  /** The MRC has the unlink, so from now on the trash can give an open file a name again. */
+  public void unlinkStored() {
+    isUnlinked &= handles == 0;
   }
 
   /** Whether the file has neither a name nor a handle. */

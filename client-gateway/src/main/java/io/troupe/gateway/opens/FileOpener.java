@@ -561,6 +561,11 @@ public final class FileOpener implements WriteBackOpenCounts {
   }
 
   @Override
+  public void unlinkStored(long inode) {
+    Optional.ofNullable(openFileTable.ofInode(inode)).ifPresent(OpenInode::unlinkStored);
+  }
+
+  @Override
   public CarriedCloses takeCloses(PartitionId partition) {
     if (mrc.batchesCarryCloses()) {
       return opens.carry(partition, closeBatcher.take(partition));

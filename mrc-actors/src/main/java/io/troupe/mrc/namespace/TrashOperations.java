@@ -148,6 +148,13 @@ public record TrashOperations(
 
   // ---- purge
 
+  /** Fails with ENOENT if the entry is not in the trash. */
+  public Result<Done> checkEntry(VolumeCommand.PurgeTrash c) {
+    return hasEntry(c.directory(), c.removedMicros(), c.inode())
+        ? NamespaceReader.done()
+        : notInTrash();
+  }
+
   /** Leaves an inode of another partition to the caller. */
   Result<Done> purge(VolumeCommand.PurgeTrash c) {
     if (!hasEntry(c.directory(), c.removedMicros(), c.inode())) {

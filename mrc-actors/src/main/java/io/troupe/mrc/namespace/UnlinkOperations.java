@@ -10,8 +10,10 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.replica.StoreSnapshotRequest;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongPredicate;
 
 /**
@@ -25,6 +27,7 @@ public final class UnlinkOperations {
   private final FileTime now;
   private final LongPredicate mayBeOpen;
   private final List<Long> unlinked;
+  private final Set<Long> removed;
   private final List<PartitionMetadataReader.DeletedFile> discarded;
 
   /**
@@ -34,7 +37,7 @@ public final class UnlinkOperations {
    */
   UnlinkOperations(
       PartitionMetadataWriter tables, TrashWriter trash, FileTime now, LongPredicate mayBeOpen) {
-    this(tables, trash, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
+    this(tables, trash, now, mayBeOpen, new ArrayList<>(), new HashSet<>(), new ArrayList<>());
   }
 
   private UnlinkOperations(
@@ -43,18 +46,20 @@ public final class UnlinkOperations {
       FileTime now,
       LongPredicate mayBeOpen,
       List<Long> unlinked,
+      Set<Long> removed,
       List<PartitionMetadataReader.DeletedFile> discarded) {
     this.tables = tables;
     this.trash = trash;
     this.now = now;
     this.mayBeOpen = mayBeOpen;
     this.unlinked = unlinked;
+    this.removed = removed;
     this.discarded = discarded;
   }
 
   /** Returns an instance with another timestamp that shares this one's results. */
   UnlinkOperations at(FileTime moment) {
-    return new UnlinkOperations(tables, trash, moment, mayBeOpen, unlinked, discarded);
+    return new UnlinkOperations(tables, trash, moment, mayBeOpen, unlinked, removed, discarded);
   }
 
   TrashOperations trash() {
@@ -64,6 +69,11 @@ public final class UnlinkOperations {
   /** Regular files that lost their last name so far and may be open. */
   public List<Long> unlinked() {
     return List.copyOf(unlinked);
+  }
+
+  /** Returns the inodes that were discarded, or moved to the trash, so far. */
+  public Set<Long> removed() {
+    return Set.copyOf(removed);
   }
 
   /** Returns the files whose objects have been queued for deletion so far. */
@@ -211,6 +221,7 @@ public final class UnlinkOperations {
     tables.put(tables.head().orElseThrow().plusUsage(-1, -r.fileBytes()));
     if (trash.holds(r.attributes().inode())) {
       tables.putRetained(r);
+      removed.add(r.attributes().inode());
       trash.count(r, 1);
     } else {
       dispose(r);
@@ -263,6 +274,7 @@ public final class UnlinkOperations {
   private void discard(PartitionMetadataReader.DeletedFile file) {
     tables.addGarbage(file);
     discarded.add(file);
+    removed.add(file.inode());
   }
 
   void markLocked(long inode, boolean locked) {

@@ -219,19 +219,30 @@ final class CrossPartitionHandler implements LocalTransactionServices {
   }
 
   /**
-   * Completes a committed purge, whose inode may be in another partition. If that does not answer,
-   * the client retries. If the client gives up, the inode stays in the trash until it expires.
+   * Returns a change that purges the inode of a trash entry in another partition, and then queues
+   * the removal of the entry. In that order, a retry still finds the entry after any failure.
    */
-  void purgeRemoteInode(VolumeCommand.PurgeTrash c) {
-    int number = PartitionId.numberOf(c.inode());
-    if (number == partition.number()) {
-      c.replyTo().tell(Result.ok(Done.DONE));
-    } else {
-      context.<Done>ask(
-          number,
-          r -> new VolumeCommand.Trash(new TrashRequest.PurgeInode(c.inode(), c.directory(), r)),
-          c.replyTo()::tell);
-    }
+  QueuedMetadataChange<Done> purgeRemoteInodeBefore(
+      VolumeCommand.PurgeTrash c, QueuedMetadataChange<Done> removal, Consumer<Result<Done>> fail) {
+    return QueuedMetadataChange.reclaiming(
+        n -> n.trash().checkEntry(c),
+        found -> {
+          if (found instanceof Result.Failed<Done>) {
+            fail.accept(found);
+            return;
+          }
+          context.<Done>ask(
+              PartitionId.numberOf(c.inode()),
+              r ->
+                  new VolumeCommand.Trash(new TrashRequest.PurgeInode(c.inode(), c.directory(), r)),
+              purged -> {
+                if (purged instanceof Result.Ok<Done>) {
+                  changes.accept(removal);
+                } else {
+                  fail.accept(purged);
+                }
+              });
+        });
   }
 
   boolean isInProgress(RequestAttemptContext attempt) {

@@ -32,7 +32,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
 
 /**
  * Group commit for a partition. Changes queue up while a batch is being persisted, and then form
@@ -429,10 +428,7 @@ final class MetadataChangeBatcher {
         sendReplies();
         continue;
       }
-      openFileHooks.deletedByBatch(
-          discarded.stream()
-              .map(PartitionMetadataReader.DeletedFile::inode)
-              .collect(Collectors.toSet()));
+      openFileHooks.deletedByBatch(change.unlinks().removed());
       commitSink.commit(
           syncPolicy.event(leadership.logEpoch(), changesOf(overlay), reclaims, sync));
     }

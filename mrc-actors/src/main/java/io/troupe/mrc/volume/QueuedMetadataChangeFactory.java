@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.CreateFileReply;
 import io.troupe.actors.volume.RequestAttemptContext;
 import io.troupe.actors.volume.VolumeCommand;
@@ -84,18 +85,11 @@ final class QueuedMetadataChangeFactory {
   private QueuedMetadataChange<Done> purge(
       VolumeCommand.PurgeTrash c, Optional<RequestAttemptContext> attempt) {
     Consumer<Result<Done>> reply = replyHandler(c, attempt, c.replyTo());
-    return once(
-        QueuedMetadataChange.<Done>reclaiming(
-            n -> apply(n, c, attempt),
-            result -> {
-              if (result instanceof Result.Ok<Done>) {
-                crossPartitionHandler.purgeRemoteInode(c);
-              } else {
-                reply.accept(result);
-              }
-            }),
-        attempt,
-        DONE);
+    QueuedMetadataChange<Done> removal =
+        once(QueuedMetadataChange.reclaiming(n -> apply(n, c, attempt), reply), attempt, DONE);
+    return PartitionId.numberOf(c.inode()) == PartitionId.numberOf(c.directory())
+        ? removal
+        : crossPartitionHandler.purgeRemoteInodeBefore(c, removal, reply);
   }
 
   private QueuedMetadataChange<Attributes> report(

@@ -31,13 +31,20 @@ public final class SpaceShortage implements TrashOperations.PurgeRule {
     this.missingBytes = missingBytes;
   }
 
+  /**
+   * Returns one partition's share, because all partitions purge at the same time. Once half of the
+   * margin is used up, each purges the whole amount, because the others may have no trash.
+   */
   public static SpaceShortage of(ClusterView view) {
+    int partitions =
+        Math.max(1, view.volumes().stream().mapToInt(v -> v.partitions().size()).sum());
     Map<NodeId, Long> missingBytes = new HashMap<>();
     for (RegisteredNode osd : view.online(Role.OSD)) {
       NodeRegistration r = osd.record();
       long missing = r.capacityBytes() / FREE_DIVISOR - r.freeBytes();
       if (missing > 0 && r.storageFault().isEmpty()) {
-        missingBytes.put(r.node(), missing);
+        missingBytes.put(
+            r.node(), missing > r.freeBytes() ? missing : Math.ceilDiv(missing, partitions));
       }
     }
     return new SpaceShortage(view, missingBytes);

@@ -461,12 +461,12 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
       return Result.ok(withoutOtherClients(list));
     }
     Optional<UserIdTranslator> numbers = UserIdTranslator.of(grant);
+    if (reply instanceof Result.Ok<?>(TrashPage page)) {
+      TrashPage visible = page.visibleTo(UserIdentity.of(grant, OptionalInt.empty()), grant.root());
+      return Result.ok(numbers.isEmpty() ? visible : numbers.get().toClient(visible));
+    }
     if (numbers.isEmpty() || !(reply instanceof Result.Ok<?>(Object value))) {
       return reply;
-    }
-    if (value instanceof TrashPage page) {
-      return Result.ok(
-          numbers.get().toClient(page.visibleTo(UserIdentity.of(grant, OptionalInt.empty()))));
     }
     return Result.ok(
         value instanceof byte[] acl

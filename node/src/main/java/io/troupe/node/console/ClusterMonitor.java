@@ -4,6 +4,7 @@ import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.NodeRegistration;
 import io.troupe.actors.directory.RegisteredNode;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.node.cli.cluster.ClusterReport;
 import io.troupe.node.cli.cluster.VolumeSurvey;
@@ -25,15 +26,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the last known state of a cluster. Three threads poll its health, its volumes and its
- * activity, so that one silent server delays only one of them. They slow down while no page is
- * open.
+ * Keeps the last known state of a cluster. Four threads poll its health, its volumes, the size of
+ * its snapshots and its activity, so that one silent server delays only one of them. They slow down
+ * while no page is open.
  */
 final class ClusterMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
 
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final Duration SURVEY_INTERVAL = Duration.ofSeconds(15);
+
+  /** A measurement of the snapshots scans the index of every store. */
+  private static final Duration MEASURE_INTERVAL = Duration.ofMinutes(5);
+
   private static final Duration TICK = Duration.ofMillis(250);
 
   /** The time after which a page counts as closed, and the interval of the reports from then on. */
@@ -48,20 +53,23 @@ final class ClusterMonitor implements AutoCloseable {
     void run(CliConnection troupe) throws InterruptedException;
   }
 
-  private record Report(ClusterView view, Map<String, Object> json, Instant time) {}
+  private record Survey(VolumeSurvey volumes, Optional<Instant> time) {}
+
+  private record Report(
+      ClusterView view, Map<String, Object> json, Instant time, Optional<Instant> surveyTime) {}
 
   private final Supplier<CliConnection> connect;
   private final Object connecting = new Object();
   private final List<Thread> threads = new ArrayList<>();
   private volatile @Nullable CliConnection connection;
-  private volatile VolumeSurvey survey = VolumeSurvey.NONE;
+  private volatile Survey survey = new Survey(VolumeSurvey.NONE, Optional.empty());
+  private volatile Map<VolumeId, Long> snapshotBytes = Map.of();
   private volatile Deadline watched = Deadline.after(Duration.ZERO);
 
   // Guarded by this.
   private final Deque<Map<String, Object>> history = new ArrayDeque<>();
   private final FillForecast forecast = new FillForecast();
   private Optional<Report> report = Optional.empty();
-  private Optional<Instant> surveyTime = Optional.empty();
   private List<Map<String, Object>> busiestClients = List.of();
   private String failure = "";
 
@@ -74,6 +82,7 @@ final class ClusterMonitor implements AutoCloseable {
     ClusterMonitor monitor = new ClusterMonitor(connect);
     monitor.repeat("health", INTERVAL, true, monitor::pollHealth);
     monitor.repeat("volumes", SURVEY_INTERVAL, false, monitor::pollVolumes);
+    monitor.repeat("snapshots", INTERVAL, false, monitor::pollSnapshots);
     monitor.repeat("activity", INTERVAL, false, monitor::pollActivity);
     return monitor;
   }
@@ -124,8 +133,9 @@ final class ClusterMonitor implements AutoCloseable {
 
   private void pollHealth(CliConnection troupe) throws InterruptedException {
     Instant asked = Instant.now();
-    ClusterReport fetched = ClusterReport.fetch(troupe, survey);
-    Report next = new Report(fetched.view(), fetched.json(), asked);
+    Survey last = survey;
+    ClusterReport fetched = ClusterReport.fetch(troupe, last.volumes().with(snapshotBytes));
+    Report next = new Report(fetched.view(), fetched.json(), asked, last.time());
     List<NodeRegistration> osds =
         next.view().online(Role.OSD).stream().map(RegisteredNode::record).toList();
     synchronized (this) {
@@ -140,9 +150,14 @@ final class ClusterMonitor implements AutoCloseable {
 
   private void pollVolumes(CliConnection troupe) throws InterruptedException {
     Instant asked = Instant.now();
-    survey = VolumeSurvey.fetch(troupe);
-    synchronized (this) {
-      surveyTime = Optional.of(asked);
+    survey = new Survey(VolumeSurvey.fetch(troupe), Optional.of(asked));
+  }
+
+  private void pollSnapshots(CliConnection troupe) throws InterruptedException {
+    Survey last = survey;
+    if (last.time().isPresent()) {
+      snapshotBytes = last.volumes().measureSnapshots(troupe, MEASURE_INTERVAL);
+      Thread.sleep(snapshotBytes.isEmpty() ? SURVEY_INTERVAL : MEASURE_INTERVAL);
     }
   }
 
@@ -176,8 +191,8 @@ final class ClusterMonitor implements AutoCloseable {
         r -> {
           all.put("report", r.json());
           all.put("reportTime", r.time().toEpochMilli());
+          r.surveyTime().ifPresent(time -> all.put("surveyTime", time.toEpochMilli()));
         });
-    surveyTime.ifPresent(time -> all.put("surveyTime", time.toEpochMilli()));
     all.put("history", List.copyOf(history));
     all.put("busiestClients", busiestClients);
     all.put("forecast", forecast.json());

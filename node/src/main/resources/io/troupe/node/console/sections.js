@@ -5,6 +5,7 @@ const TONES = {safe: 'good', unprotected: 'warn', degraded: 'warn', unknown: 'wa
 const ROLES = {dir: 'directory (DIR)', mrc: 'metadata (MRC)', osd: 'data (OSD)'};
 const MAX_ROWS = 200;
 const SHOWN_CONCERNS = 4;
+const MAX_SURVEY_AGE_MILLIS = 60_000;
 
 const sum = (items, value) => items.reduce((total, item) => total + value(item), 0);
 const byText = key => (a, b) => key(a).localeCompare(key(b), 'en', {numeric: true});
@@ -16,7 +17,8 @@ const card = (title, ...content) => el('div', {class: 'card'}, el('h3', {}, titl
 const figure = text => el('p', {class: 'figure'}, text);
 
 function command(text, nodes) {
-  const line = text.endsWith('--help') ? text : `${text} --node ${nodes}`;
+  const quoted = /^[\w.:,-]+$/.test(nodes) ? nodes : `'${nodes.replaceAll("'", "'\\''")}'`;
+  const line = /(--help|invite)$/.test(text) ? text : `${text} --node ${quoted}`;
   return el('div', {class: 'command'}, el('code', {}, line),
     el('button', {type: 'button', 'aria-label': `Copy the command ${line}`}, 'Copy'));
 }
@@ -28,8 +30,8 @@ export function safety(state, isStale) {
   return el('div', {class: `card banner ${isStale ? '' : TONES[level]}`, 'data-level': level},
     el('h2', {}, isStale ? `Last known state: ${verdict}` : verdict),
     el('p', {}, survival),
-    sites.length > 1 && el('p', {}, exposed === 0
-      ? 'Every volume would survive the loss of any one site.'
+    sites.length > 1 && el('p', {}, !(state.now - state.surveyTime < MAX_SURVEY_AGE_MILLIS) ? 'Checking which sites hold the data…'
+      : exposed === 0 ? 'Every volume would survive the loss of any one site.'
       : `${exposed} of ${count(volumes.length, 'volume')} would not survive the loss of some site.`),
     actions.length > 0
       ? [el('h3', {}, 'What to do'),
@@ -156,7 +158,7 @@ export function volumes(state) {
   return [el('h2', {}, 'Volumes'),
     el('p', {class: 'muted'}, all.length === 0 ? 'There is no volume yet. Create one with troupe mkvol.'
       : `Sizes count each file once, without its copies.${state.surveyTime ? ` Measured ${ago(state, state.surveyTime)}.` : ''}`),
-    all.length > 0 && limited('Volumes', ['Volume', 'Size', 'Files', 'Snapshots', 'Trash', 'Last backup'], all.map(v => volumeRow(state, v))),
+    all.length > 0 && limited('Volumes', ['Volume', 'Size', 'Files', 'Snapshots', 'Trash', 'Last backup (or first attempt)'], all.map(v => volumeRow(state, v))),
     quotas.length > 0 && [el('h3', {}, 'Quotas'), limited('Quotas', ['Volume', 'Applies to', 'Size', 'Files', 'Used'], quotas)]];
 }
 

@@ -30,7 +30,7 @@ final class DataSafety {
   enum Level {
     UNAVAILABLE("Some data is unavailable."),
     DAMAGED("Some files are damaged."),
-    UNKNOWN("The safety of some coded data is unknown, because its servers have not reported."),
+    UNKNOWN("The safety of some data is unknown, because its servers have not reported."),
     DEGRADED("All data is available, but some copies are missing."),
     UNPROTECTED("All data is available, but some of it is not protected against a failure."),
     SAFE("Your data is safe.");
@@ -54,8 +54,14 @@ final class DataSafety {
    *
    * @param spareNodes how many more nodes may fail; negative if it is unavailable
    * @param survivesHost whether it survives the failure of any one host
+   * @param isReported false if the other components assume that every online copy is complete
    */
-  private record Part(Role role, long spareNodes, boolean survivesHost, boolean isDegraded) {}
+  private record Part(
+      Role role, long spareNodes, boolean survivesHost, boolean isDegraded, boolean isReported) {
+    Part(Role role, long spareNodes, boolean survivesHost) {
+      this(role, spareNodes, survivesHost, false, true);
+    }
+  }
 
   private static final int MAX_NAMED_NODES = 3;
 
@@ -72,11 +78,11 @@ final class DataSafety {
         .filter(g -> !isNewSet(g))
         .forEach(g -> parts.add(ofGroup(g, g.log().map(reports::get))));
     if (view.keepers().isEmpty()) {
-      parts.add(new Part(Role.DIR, 0, false, false));
+      parts.add(new Part(Role.DIR, 0, false));
     }
     nodes()
         .filter(s -> OsdTableRow.mayHaveUnreplicatedFiles(view, s.record()))
-        .forEach(s -> parts.add(new Part(Role.OSD, s.online() ? 0 : -1, false, false)));
+        .forEach(s -> parts.add(new Part(Role.OSD, s.online() ? 0 : -1, false)));
     coding.answered().forEach(this::addStripes);
   }
 
@@ -95,16 +101,17 @@ final class DataSafety {
   private Part ofGroup(ReplicationGroupCatalogEntry group, Optional<PartitionStatus> report) {
     PartitionRecord record = group.record();
     // A new master reports 0 % for every replica, its own too, until it has checked them.
+    Optional<PartitionStatus> checked =
+        report.filter(r -> r.members().stream().anyMatch(MemberStatus::isCompleteReplica));
     List<NodeId> complete =
-        report
-            .filter(r -> r.members().stream().anyMatch(MemberStatus::isCompleteReplica))
+        checked
             .map(
                 r ->
                     r.members().stream()
                         .filter(MemberStatus::isCompleteReplica)
                         .map(MemberStatus::node))
             .orElseGet(() -> record.members().stream().filter(n -> !group.witnesses().contains(n)))
-            .filter(view::isOnline)
+            .filter(n -> view.isOnline(n) && !hasStorageFault(n))
             .toList();
     boolean survivesHost =
         record.members().stream()
@@ -118,7 +125,16 @@ final class DataSafety {
         group.role(),
         Math.min(record.spare(view::isOnline), complete.size() - 1),
         survivesHost,
-        complete.size() < wanted || !record.wanted().stream().allMatch(view::isOnline));
+        complete.size() < wanted || !record.wanted().stream().allMatch(view::isOnline),
+        checked.isPresent() || group.log().isEmpty() || !record.isReplicated());
+  }
+
+  private boolean hasStorageFault(NodeId node) {
+    return view.service(node).flatMap(s -> s.record().storageFault()).isPresent();
+  }
+
+  private boolean isUnknown() {
+    return !coding.unanswered().isEmpty() || !parts.stream().allMatch(Part::isReported);
   }
 
   private String hostOf(NodeId node) {
@@ -131,7 +147,7 @@ final class DataSafety {
           Optional.ofNullable(coding.stripes().get(set))
               .filter(health -> health.mostOnHost() <= status.spareShards())
               .isPresent();
-      parts.add(new Part(Role.OSD, status.spareShards(), survivesHost, false));
+      parts.add(new Part(Role.OSD, status.spareShards(), survivesHost));
     }
   }
 
@@ -151,7 +167,7 @@ final class DataSafety {
     if (nodes().anyMatch(s -> s.record().damagedObjects() > 0)) {
       return Level.DAMAGED;
     }
-    if (!coding.unanswered().isEmpty()) {
+    if (isUnknown()) {
       return Level.UNKNOWN;
     }
     if (coding.isDegraded() || parts.stream().anyMatch(Part::isDegraded)) {
@@ -167,7 +183,7 @@ final class DataSafety {
           .formatted(
               spare < 0 ? "The outage affects" : "One node's failure can stop", weakestParts());
     }
-    if (!coding.unanswered().isEmpty()) {
+    if (isUnknown()) {
       return "It is unknown which failure the cluster would survive.";
     }
     return "The cluster would survive the failure of any %s%s."
@@ -209,6 +225,17 @@ final class DataSafety {
         .filter(s -> !s.online() && !s.isInMaintenance())
         .limit(MAX_NAMED_NODES)
         .forEach(s -> actions.add(ofOffline(s.record())));
+    nodes()
+        .filter(RegisteredNode::online)
+        .map(RegisteredNode::record)
+        .flatMap(
+            r ->
+                r
+                    .storageFault()
+                    .map(fault -> "Check the disk of node %s: %s".formatted(r.address(), fault))
+                    .stream())
+        .limit(MAX_NAMED_NODES)
+        .forEach(text -> actions.add(new Action(text, "")));
     switch (level()) {
       case UNAVAILABLE ->
           actions.add(
@@ -226,7 +253,7 @@ final class DataSafety {
   /** Giving up a node is no remedy while it may have the only copy of something. */
   private Action ofOffline(NodeRegistration node) {
     String restart = "Start node %s again.".formatted(node.address());
-    return spareNodes() < 0 || coding.mayNeed(node.node())
+    return spareNodes() < 0 || isUnknown() || coding.mayNeed(node.node())
         ? new Action(restart, "")
         : new Action(
             restart + " If it is lost for good, have its copies rebuilt now:",

@@ -29,7 +29,7 @@ public final class StatusCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try (CliConnection troupe =
         CliConnection.connectAdmin(cluster, CommonOptions.of(parent).load(ConfigFactory.empty()))) {
-      ClusterReport report = ClusterReport.fetch(troupe, VolumeSurvey.fetch(troupe));
+      ClusterReport report = ClusterReport.fetch(troupe, survey(troupe));
       System.out.println(json ? JsonOutput.of(report.json()) : report.text());
     }
     return 0;
@@ -44,5 +44,10 @@ public final class StatusCommand implements Callable<Integer> {
       return d.toHours() + "h";
     }
     return d.toMinutes() >= 2 ? d.toMinutes() + "m" : Math.max(0, d.toSeconds()) + "s";
+  }
+
+  private static VolumeSurvey survey(CliConnection troupe) throws InterruptedException {
+    VolumeSurvey survey = VolumeSurvey.fetch(troupe);
+    return survey.with(survey.measureSnapshots(troupe, Duration.ofSeconds(2)));
   }
 }

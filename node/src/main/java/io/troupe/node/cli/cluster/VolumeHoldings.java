@@ -38,8 +38,7 @@ import java.util.concurrent.TimeUnit;
  * What a volume holds, and who uses it, as its servers report it.
  *
  * @param quotas the accounts that have a limit
- * @param snapshotBytes the data that only snapshots hold; empty if the stores did not answer in
- *     time
+ * @param snapshotBytes the data that only snapshots hold; empty if it is not measured
  */
 record VolumeHoldings(
     long inodes,
@@ -53,12 +52,11 @@ record VolumeHoldings(
   private static final int STORES_AT_ONCE = 64;
 
   /**
-   * Asks the servers.
+   * Asks the metadata servers.
    *
    * @throws FsException if a partition does not answer
    */
-  static VolumeHoldings fetch(
-      TroupeAdmin admin, ClusterView view, RegisteredVolume volume, Deadline deadline) {
+  static VolumeHoldings fetch(TroupeAdmin admin, RegisteredVolume volume, Deadline deadline) {
     VolumeAdmin requests = admin.volume(volume.id(), deadline.remaining());
     List<PartitionId> partitions = volume.partitionIds();
     var usage = partitions.stream().map(requests::usage).toList();
@@ -75,7 +73,7 @@ record VolumeHoldings(
         trash.stream().map(VolumeHoldings::await).reduce(TrashUsage.NONE, TrashUsage::plus),
         quotas.stream().filter(q -> !q.limit().isNone()).toList(),
         snapshots,
-        snapshots.snapshots().isEmpty() ? Optional.of(0L) : measure(requests, view, deadline),
+        snapshots.snapshots().isEmpty() ? Optional.of(0L) : Optional.empty(),
         clients.toCompletableFuture().join());
   }
 
@@ -83,7 +81,14 @@ record VolumeHoldings(
     return reply.toCompletableFuture().join().orThrow();
   }
 
-  private static Optional<Long> measure(VolumeAdmin requests, ClusterView view, Deadline deadline) {
+  VolumeHoldings withSnapshotBytes(long bytes) {
+    return new VolumeHoldings(
+        inodes, usedBytes, trash, quotas, snapshots, Optional.of(bytes), clients);
+  }
+
+  /** Has every store scan its snapshot versions; empty if that does not end by the deadline. */
+  static Optional<Long> measureSnapshots(
+      VolumeAdmin requests, ClusterView view, Deadline deadline) {
     record Scan(OsdId store, Optional<byte[]> position) {}
     Deque<Scan> waiting = new ArrayDeque<>();
     view.stores().forEach(store -> waiting.add(new Scan(store, Optional.empty())));
@@ -100,7 +105,7 @@ record VolumeHoldings(
                   .toCompletableFuture()
                   .completeOnTimeout(
                       Result.failed(Errno.ETIMEDOUT),
-                      deadline.remaining().toMillis() * 3 / 4,
+                      deadline.remaining().toMillis(),
                       TimeUnit.MILLISECONDS));
         }
       }

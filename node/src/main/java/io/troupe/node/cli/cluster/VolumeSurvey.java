@@ -9,6 +9,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.time.Deadline;
 import io.troupe.node.cli.connection.CliConnection;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -54,8 +55,7 @@ public final class VolumeSurvey {
               threads.submit(
                   () ->
                       holdings.put(
-                          volume.id(),
-                          VolumeHoldings.fetch(troupe.admin(), view, volume, deadline)));
+                          volume.id(), VolumeHoldings.fetch(troupe.admin(), volume, deadline)));
         }
       }
       threads.shutdown();
@@ -67,6 +67,33 @@ public final class VolumeSurvey {
     } finally {
       threads.shutdownNow();
     }
+  }
+
+  /** Returns the data that only snapshots hold, for the volumes that are measured in this time. */
+  public Map<VolumeId, Long> measureSnapshots(CliConnection troupe, Duration limit)
+      throws InterruptedException {
+    Map<VolumeId, Long> bytes = new HashMap<>();
+    Deadline deadline = Deadline.after(limit);
+    for (var volume : holdings.entrySet()) {
+      if (volume.getValue().snapshotBytes().isEmpty() && !deadline.hasExpired()) {
+        VolumeHoldings.measureSnapshots(
+                troupe.admin().volume(volume.getKey(), limit),
+                troupe.await(troupe.admin().clusterView()),
+                deadline)
+            .ifPresent(sum -> bytes.put(volume.getKey(), sum));
+      }
+    }
+    return bytes;
+  }
+
+  /** Adds the result of {@link #measureSnapshots}, which may be that of an earlier survey. */
+  public VolumeSurvey with(Map<VolumeId, Long> snapshotBytes) {
+    Map<VolumeId, VolumeHoldings> all = new HashMap<>(holdings);
+    snapshotBytes.forEach(
+        (volume, bytes) ->
+            all.computeIfPresent(
+                volume, (_, h) -> h.snapshotBytes().isPresent() ? h : h.withSnapshotBytes(bytes)));
+    return new VolumeSurvey(all, locations, warnings);
   }
 
   private static boolean canAnswer(ClusterView view, RegisteredVolume volume) {

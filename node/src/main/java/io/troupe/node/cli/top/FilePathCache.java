@@ -7,8 +7,10 @@ import io.troupe.actors.time.Deadline;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.session.InodePaths;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -33,8 +35,19 @@ final class FilePathCache implements AutoCloseable {
           new LinkedBlockingQueue<>(),
           Thread.ofPlatform().daemon().factory());
 
-  FilePathCache(CliConnection troupe) {
+  private final boolean hasOneRound;
+  private Set<FileId> inPreviousRound = Set.of();
+  private Set<FileId> inThisRound = new HashSet<>();
+
+  FilePathCache(CliConnection troupe, boolean hasOneRound) {
+    this.hasOneRound = hasOneRound;
     this.troupe = troupe;
+  }
+
+  /** Only a file that stays busy is worth a search: small files are new in every round. */
+  void nextRound() {
+    inPreviousRound = inThisRound;
+    inThisRound = new HashSet<>();
   }
 
   /** Returns the path if its search ends by the deadline, or has ended before. */
@@ -42,7 +55,10 @@ final class FilePathCache implements AutoCloseable {
     if (known.size() > MAX_KNOWN) {
       known.clear();
     }
-    if (!known.containsKey(file) && searches.getQueue().size() < MAX_WAITING) {
+    inThisRound.add(file);
+    if ((hasOneRound || inPreviousRound.contains(file))
+        && !known.containsKey(file)
+        && searches.getQueue().size() < MAX_WAITING) {
       view.volume(file.volume())
           .ifPresent(
               v -> known.put(file, CompletableFuture.supplyAsync(() -> search(v, file), searches)));

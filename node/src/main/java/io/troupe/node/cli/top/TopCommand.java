@@ -16,8 +16,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -130,8 +132,15 @@ public final class TopCommand implements Callable<Integer> {
     try (CliConnection troupe =
             CliConnection.connectAdmin(
                 cluster, CommonOptions.of(parent).load(ConfigFactory.empty()));
-        FilePathCache paths = new FilePathCache(troupe)) {
-      show(() -> readCluster(troupe, paths));
+        FilePathCache paths = new FilePathCache(troupe, once)) {
+      AtomicReference<ClusterView> view =
+          new AtomicReference<>(troupe.awaitWithRetry(troupe.admin()::clusterView));
+      show(
+          () -> {
+            // The nodes answer even while the DIR does not.
+            var unused = troupe.admin().clusterView().thenAccept(view::set);
+            return readCluster(troupe, Objects.requireNonNull(view.get()), paths);
+          });
     }
     return 0;
   }
@@ -140,9 +149,8 @@ public final class TopCommand implements Callable<Integer> {
     return rows != null ? rows : by != null || json ? ROWS_OF_ONE : ROWS_OF_EACH;
   }
 
-  private Screen readCluster(CliConnection troupe, FilePathCache paths)
-      throws InterruptedException {
-    ClusterView view = troupe.awaitWithRetry(troupe.admin()::clusterView);
+  private Screen readCluster(CliConnection troupe, ClusterView view, FilePathCache paths) {
+    paths.nextRound();
     ClusterActivity activity = ClusterActivity.fetch(troupe.admin(), view);
     Deadline deadline = Deadline.after(PATH_TIME_LIMIT);
     return new ClusterScreen(

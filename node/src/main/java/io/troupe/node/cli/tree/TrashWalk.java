@@ -106,7 +106,7 @@ final class TrashWalk {
       for (long before = Long.MAX_VALUE; before != 0; ) {
         Optional<TrashPage> page =
             read(directory, volume.listTrash(directory.inode(), before))
-                .map(p -> user.map(p::visibleTo).orElse(p));
+                .map(p -> user.map(u -> p.visibleTo(u, volume.root())).orElse(p));
         hidden += page.map(TrashPage::hidden).orElse(0);
         List<TrashEntry> entries =
             page.map(TrashPage::entries).orElse(List.of()).stream()
