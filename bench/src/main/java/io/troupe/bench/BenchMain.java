@@ -1,5 +1,6 @@
 package io.troupe.bench;
 
+import io.troupe.bench.admin.AdminBench;
 import io.troupe.bench.age.AgeBench;
 import io.troupe.bench.age.ColdStartBench;
 import io.troupe.bench.codes.ErasureCodeBench;
@@ -58,6 +59,7 @@ import picocli.CommandLine.Command;
       ColdStartBench.class,
       SmbConformanceBench.class,
       S3Bench.class,
+      AdminBench.class,
       FaultInjectionBench.class
     })
 public final class BenchMain implements Runnable {

@@ -202,6 +202,31 @@ final class BenchSmokeTest {
   }
 
   @Test
+  @LongTest
+  @RequiresTestPrerequisite({
+    TestPrerequisite.ROOT,
+    TestPrerequisite.FUSE_DEVICE,
+    TestPrerequisite.IPROUTE
+  })
+  void runsAdminBenchmark() throws IOException {
+    Path json = dir.resolve("figures.json");
+
+    assertThat(
+            BenchMain.run(
+                "admin",
+                "--dir=" + dir,
+                "--removed=50",
+                "--counted=1200",
+                "--rounds=1",
+                "--json=" + json))
+        .isZero();
+
+    assertThat(ConfigFactory.parseFile(json.toFile()).getObject("ratios"))
+        .containsOnlyKeys(
+            "rm -rf, trash / no trash", "counting, % of samples", "troupe du / cold du");
+  }
+
+  @Test
   void runsScaleBenchmark() throws IOException {
     Path json = dir.resolve("figures.json");
 

@@ -26,6 +26,8 @@ public enum TestPrerequisite {
   FUSERMOUNT("fuse3", () -> isInstalled("fusermount3")),
   ACL("acl", () -> isInstalled("setfacl")),
   ATTR("attr", () -> isInstalled("getfattr")),
+  CHROMIUM(
+      "chromium chromium-driver", () -> isInstalled("chromium") && isInstalled("chromedriver")),
   DPKG("dpkg", () -> isInstalled("dpkg-deb")),
   FAKETIME("faketime", () -> isInstalled("faketime")),
   FIO("fio", () -> isInstalled("fio")),
@@ -102,9 +104,16 @@ public enum TestPrerequisite {
   }
 
   private static boolean isInstalled(String program) {
+    return find(program).isPresent();
+  }
+
+  /** Finds a program on the search path. */
+  public static Optional<Path> find(String program) {
     String path = Objects.requireNonNullElse(System.getenv("PATH"), "");
     return Stream.concat(
             Arrays.stream(path.split(File.pathSeparator, -1)), Stream.of("/usr/sbin", "/sbin"))
-        .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
+        .map(directory -> Path.of(directory, program))
+        .filter(Files::isExecutable)
+        .findFirst();
   }
 }

@@ -320,7 +320,7 @@ public record NamespaceChangeAuthorizer(
                 inodeLookup.findTrashEntry(c.directory(), c.removedMicros()),
                 entry ->
                     AsyncResultCombinators.okIf(
-                        entry.belongsTo(identity) && entry.isBelow(grant.root()),
+                        new TrashAccess(identity, grant.root()).permits(entry),
                         new AuthorizedChange(c, List.of()),
                         Errno.EACCES)));
   }

@@ -1,6 +1,5 @@
 package io.troupe.actors.trash;
 
-import io.troupe.actors.permission.UserIdentity;
 import java.util.List;
 
 /**
@@ -16,12 +15,5 @@ public record TrashPage(List<TrashEntry> entries, int hidden, long next) {
 
   public TrashPage with(List<TrashEntry> changed) {
     return new TrashPage(changed, hidden, next);
-  }
-
-  /** Returns the part that a user may see with a key whose root is this directory. */
-  public TrashPage visibleTo(UserIdentity user, long root) {
-    List<TrashEntry> own =
-        entries.stream().filter(e -> e.belongsTo(user) && e.isBelow(root)).toList();
-    return new TrashPage(own, hidden + entries.size() - own.size(), next);
   }
 }

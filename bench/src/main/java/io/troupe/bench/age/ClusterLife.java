@@ -4,8 +4,11 @@ import io.troupe.bench.cluster.BenchCluster;
 import io.troupe.bench.report.BenchTempDirectory;
 import io.troupe.bench.report.DataMismatchException;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -18,6 +21,8 @@ final class ClusterLife {
   private static final double FIRST_SNAPSHOT_FILL = 0.2;
   private static final double DELETED_SHARE = 0.7;
 
+  private static final double RESTORED_SHARE = 0.4;
+  private static final Duration SPACE_REPORT_TIME = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofMillis(500);
   private static final Duration CODING_TIME = Duration.ofSeconds(10);
   private static final String LARGE_FILE = FileWorkload.UNREPLICATED + "/large";
@@ -69,7 +74,10 @@ final class ClusterLife {
     switch (step.work()) {
       case FILL -> fill(FULL);
       case CHURN -> workload.churn();
-      case DELETE -> workload.deleteShare(DELETED_SHARE);
+      case DELETE -> {
+        workload.deleteShare(DELETED_SHARE);
+        emptyTrashAfter(event);
+      }
       case SNAPSHOT_AND_BACKUP -> history.add(workload.snapshot(), mount.path());
       case LARGE_FILE -> writeLargeFile(event);
     }
@@ -122,6 +130,40 @@ final class ClusterLife {
     event.get();
     workload.verify(LARGE_FILE);
     workload.delete(LARGE_FILE);
+    emptyTrashAfter(event);
+  }
+
+  /** At other times the trash grows, until a nearly full disk has it purged early. */
+  private void emptyTrashAfter(Future<?> event)
+      throws IOException, InterruptedException, ExecutionException {
+    event.get();
+    run.note(lab.cluster().run("trash", "empty", Lab.VOLUME + ":/").strip());
+  }
+
+  /** Makes room first, because a nearly full disk would have the trash purged. */
+  private void undoRemoval(Path root) throws IOException, InterruptedException {
+    run.begin("remove files, restore them from the trash, and compare them with the model");
+    TreeModel kept = workload.model().sample(RESTORED_SHARE);
+    for (String name : workload.model().files().keySet()) {
+      if (!kept.files().containsKey(name)) {
+        Files.delete(root.resolve(name));
+      }
+    }
+    lab.cluster().run("trash", "empty", Lab.VOLUME + ":/");
+    while (Collections.max(lab.space().percentages()) > 100 * FULL) {
+      run.waitsFor("the disks are " + lab.space().percentages() + " % full");
+      Thread.sleep(PAUSE);
+    }
+    Thread.sleep(SPACE_REPORT_TIME);
+    removeAll(root);
+    run.note(lab.cluster().run("trash", "restore", Lab.VOLUME + ":/", "--since", "1h").strip());
+    kept.verify(root);
+  }
+
+  private static void removeAll(Path root) throws IOException {
+    for (String directory : FileWorkload.DIRECTORIES) {
+      BenchTempDirectory.delete(root.resolve(directory));
+    }
   }
 
   void verifyAndEmpty() throws IOException, InterruptedException {
@@ -136,10 +178,10 @@ final class ClusterLife {
     try (BenchCluster.TemporaryMount fresh = lab.mount(Lab.VOLUME)) {
       workload.model().verify(fresh.path());
       history.verifyAndRemoveSnapshots(fresh.path());
+      undoRemoval(fresh.path());
       run.begin("delete everything");
-      for (String directory : FileWorkload.DIRECTORIES) {
-        BenchTempDirectory.delete(fresh.path().resolve(directory));
-      }
+      removeAll(fresh.path());
+      lab.cluster().run("chvol", Lab.VOLUME, "--trash", "off");
     }
     run.begin("compare " + history.backupCount() + " backups with the model");
     history.verifyBackups();

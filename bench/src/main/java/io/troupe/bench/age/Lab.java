@@ -103,7 +103,7 @@ final class Lab {
       addDisks(process, diskMebibytes.get(nodes.size()));
     }
     cluster.startFirstNodes(nodes.stream().map(Node::process).toList());
-    cluster.run("mkvol", VOLUME, "--replicas", "3");
+    cluster.run("mkvol", VOLUME, "--replicas", "3", "--trash", "1d");
   }
 
   /** Mounts a volume on a machine that no fault affects. */

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -19,6 +20,13 @@ record TreeModel(Map<String, FileContent> files) {
 
   TreeModel {
     files = Map.copyOf(files);
+  }
+
+  /** Returns a share of the files, which depends only on their names. */
+  TreeModel sample(double share) {
+    Map<String, FileContent> some = new TreeMap<>(files);
+    some.keySet().removeIf(name -> new SplittableRandom(name.hashCode()).nextDouble() >= share);
+    return new TreeModel(some);
   }
 
   long bytes() {

@@ -119,7 +119,7 @@ public final class JvmCommandLine {
     String suffix =
         switch (subcommand) {
           case "mount" -> "-mount";
-          case "status", "mkvol" -> "-command";
+          case "status", "mkvol", "du", "trash" -> "-command";
           default -> "";
         };
     return Stream.of(cacheOf(jar, suffix), cacheOf(jar, ""))

@@ -2,11 +2,15 @@ package io.troupe.bench.report;
 
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigValueFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 
 /** The result of a comparison: medians over its rounds, and each system's ratio to the baseline. */
 public record BenchmarkReport(String title, int rounds, List<String> systems, List<Row> rows) {
@@ -39,6 +43,18 @@ public record BenchmarkReport(String title, int rounds, List<String> systems, Li
     Map<String, Double> ratios = new LinkedHashMap<>();
     rows.forEach(row -> ratios.put(row.name(), row.ratio(system)));
     return ratios;
+  }
+
+  /** Prints the figures that {@code bench floors} checks, and also writes them to a JSON file. */
+  public static void printRatios(String benchmark, Map<String, Double> ratios, Optional<Path> json)
+      throws IOException {
+    ratios.forEach((name, value) -> System.out.printf("  %-42s %8.3f%n", name, value));
+    if (json.isPresent()) {
+      Files.writeString(
+          json.get(),
+          ConfigValueFactory.fromAnyRef(Map.of("benchmark", benchmark, "ratios", ratios))
+              .render(ConfigRenderOptions.concise().setFormatted(true)));
+    }
   }
 
   /** Formats the results as an aligned table. */

@@ -1,7 +1,5 @@
 package io.troupe.bench.s3;
 
-import com.typesafe.config.ConfigRenderOptions;
-import com.typesafe.config.ConfigValueFactory;
 import io.troupe.bench.cluster.TimedProcess;
 import io.troupe.bench.report.BenchDirectoryOption;
 import io.troupe.bench.report.BenchTempDirectory;
@@ -14,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -86,13 +85,7 @@ public final class S3Bench implements Callable<Integer> {
     try (BenchTempDirectory scratch = directory.scratch()) {
       measure(scratch.root().toRealPath());
     }
-    ratios.forEach((name, value) -> System.out.printf("  %-42s %8.3f%n", name, value));
-    if (json != null) {
-      Files.writeString(
-          json,
-          ConfigValueFactory.fromAnyRef(Map.of("benchmark", "s3", "ratios", ratios))
-              .render(ConfigRenderOptions.concise().setFormatted(true)));
-    }
+    BenchmarkReport.printRatios("s3", ratios, Optional.ofNullable(json));
     return 0;
   }
 

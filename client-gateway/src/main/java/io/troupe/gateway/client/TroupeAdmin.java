@@ -44,6 +44,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
+import io.troupe.gateway.admin.VolumeAdmin;
 import io.troupe.gateway.fs.VolumeFeatureSwitch;
 import io.troupe.gateway.io.RetryExecutor;
 import io.troupe.gateway.io.Timer;

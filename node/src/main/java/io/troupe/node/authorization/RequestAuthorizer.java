@@ -13,6 +13,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocationList;
 import io.troupe.actors.permission.NamespaceChangeAuthorizer;
 import io.troupe.actors.permission.PosixPermissions;
+import io.troupe.actors.permission.TrashAccess;
 import io.troupe.actors.permission.UserIdTranslator;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.quota.Account;
@@ -462,7 +463,8 @@ record RequestAuthorizer(AuthorizedInodeLookup inodeLookup) {
     }
     Optional<UserIdTranslator> numbers = UserIdTranslator.of(grant);
     if (reply instanceof Result.Ok<?>(TrashPage page)) {
-      TrashPage visible = page.visibleTo(UserIdentity.of(grant, OptionalInt.empty()), grant.root());
+      TrashPage visible =
+          new TrashAccess(UserIdentity.of(grant, OptionalInt.empty()), grant.root()).filter(page);
       return Result.ok(numbers.isEmpty() ? visible : numbers.get().toClient(visible));
     }
     if (numbers.isEmpty() || !(reply instanceof Result.Ok<?>(Object value))) {

@@ -2,9 +2,11 @@ package io.troupe.gateway.fs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
@@ -12,7 +14,11 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.snapshot.QuiesceStep;
 import io.troupe.actors.snapshot.SnapshotInfo;
 import io.troupe.actors.snapshot.SnapshotList;
+import io.troupe.actors.trash.TrashEntry;
+import io.troupe.actors.trash.TrashPage;
+import io.troupe.actors.trash.TrashRequest;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.mrc.namespace.MetadataTableId;
 import io.troupe.mrc.volume.SimActorRefs;
@@ -27,14 +33,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * Takes, reads and removes snapshots on a {@link ClusterSim}, while a {@link SnapshotSimWorkload}
@@ -44,6 +53,7 @@ import java.util.function.Function;
  *   <li>each snapshot is one moment between its request and the reply ({@link
  *       SnapshotHistoryChecker}),
  *   <li>each snapshot reads the same every time, also after a power loss of all machines,
+ *   <li>a trash, if the volume has one, gives removed files back with their content,
  *   <li>nothing is left over after all snapshots, and then all files, are removed.
  * </ul>
  */
@@ -74,7 +84,8 @@ final class SnapshotSim {
     PARTICIPANT_LEFT_OUT,
     MIGRATION,
     MIGRATION_OF_DELETED_FILE,
-    DISK_LOST
+    DISK_LOST,
+    RESTORE
   }
 
   /** A snapshot, the moments of its request and reply, and its content at the first read. */
@@ -153,6 +164,7 @@ final class SnapshotSim {
                 }
               });
     }
+    cluster.mrc.purgeTrash();
     events.after(HOUSEKEEPING_INTERVAL, this::keepHouse);
   }
 
@@ -171,12 +183,18 @@ final class SnapshotSim {
       events.runUntil(workload::isDone, LIMIT);
       snapshots.forEach(this::verify);
     }
+    restoreFromTrash();
     while (!snapshots.isEmpty()) {
       remove(events.oneOf(snapshots));
       if (events.oneIn(2)) {
         awaitCleanup(this::isTrimmed);
         snapshots.forEach(this::verify);
       }
+    }
+    restoreFromTrash();
+    if (hasTrash()) {
+      this.<Done>askMrc(
+          r -> new VolumeCommand.Trash(new TrashRequest.SetRetention(Duration.ZERO, r)));
     }
     awaitCleanup(() -> isTrimmed() && leftovers().isEmpty());
     TrackedFile.Period now = new TrackedFile.Period(events.moment(), events.moment());
@@ -395,6 +413,56 @@ final class SnapshotSim {
             Optional.empty(),
             1L << 20,
             SimActorRefs.to(started -> startedSplits += started instanceof Result.Ok<?> ? 1 : 0)));
+  }
+
+  // ---- the trash
+
+  private boolean hasTrash() {
+    return cluster.mrc.count(MetadataTableId.TRASH) > 0;
+  }
+
+  /** Restores a third of the removed files. The history then expects their last content. */
+  private void restoreFromTrash() {
+    if (!hasTrash()) {
+      return;
+    }
+    Map<Long, TrashEntry> byInode = new HashMap<>();
+    for (long next = Long.MAX_VALUE; next != 0; ) {
+      long before = next;
+      TrashPage page =
+          askMrc(
+              r ->
+                  new VolumeCommand.Trash(
+                      new TrashRequest.ListEntries(cluster.directory, before, 8, r)));
+      page.entries().forEach(entry -> byInode.put(entry.inode(), entry));
+      next = page.next();
+    }
+    for (TrackedFile file : history.files) {
+      if (!file.isAtRisk() && file.last().name.isEmpty() && events.oneIn(3)) {
+        assertThat(byInode).as("the trash").containsKey(file.inode);
+        long removedMicros = Objects.requireNonNull(byInode.get(file.inode)).removedMicros();
+        Name name = Name.of("restored" + ++names);
+        events.trace(Event.RESTORE, file.inode, name);
+        TrackedFile.State state =
+            file.change(
+                Optional.of(name),
+                file.last().content,
+                admin,
+                TrackedFile.SyncedBy.DIRECTORY,
+                events.moment());
+        this.<Attributes>askMrc(
+            r -> new VolumeCommand.Restore(cluster.directory, removedMicros, file.inode, name, r));
+        state.returned = events.moment();
+        count(Event.RESTORE, 1);
+      }
+    }
+  }
+
+  private <T> T askMrc(Function<ActorRef<Result<T>>, VolumeCommand.Asked> command) {
+    CompletableFuture<Result<T>> reply = new CompletableFuture<>();
+    cluster.mrc.ask(command.apply(SimActorRefs.to(reply::complete)));
+    events.runUntil(reply::isDone, LIMIT);
+    return reply.join().orThrow();
   }
 
   // ---- checks

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.snapshot.SnapshotSafetyRule;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +41,8 @@ final class SnapshotSimTest {
           .allMatch(event -> counts.getOrDefault(event, 0) > 0);
     }
     if (seeds >= 400) {
-      assertThat(SnapshotSim.Event.values()).allMatch(event -> counts.getOrDefault(event, 0) > 0);
+      assertThat(EnumSet.complementOf(EnumSet.of(SnapshotSim.Event.RESTORE)))
+          .allMatch(event -> counts.getOrDefault(event, 0) > 0);
     }
   }
 
@@ -54,6 +58,31 @@ final class SnapshotSimTest {
                     ClusterSimSettings.DEFAULT.withShortSpans(),
                     ClusterSim::indexSegments)
                 .run());
+  }
+
+  @Test
+  void theTrashGivesFilesBackAndLeavesNothingBehind() {
+    AtomicInteger restored = new AtomicInteger();
+
+    long seeds =
+        SeededSimulationRunner.each(
+            1_200,
+            seed ->
+                restored.addAndGet(
+                    new SnapshotSim(
+                            seed,
+                            ClusterSimSafetyRules.ALL,
+                            SnapshotSimFocus.of(seed),
+                            ClusterSimSettings.DEFAULT,
+                            cluster ->
+                                cluster.mrc.prepare(
+                                    n -> n.trash().setRetention(Duration.ofDays(1))))
+                        .run()
+                        .getOrDefault(SnapshotSim.Event.RESTORE, 0)));
+
+    if (seeds >= 20) {
+      assertThat(restored).hasPositiveValue();
+    }
   }
 
   @Test

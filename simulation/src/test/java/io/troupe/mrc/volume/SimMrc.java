@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.directory.ProtocolVersions;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -267,6 +268,13 @@ public final class SimMrc {
         holders.add(c.holder());
       }
       running.server.handle(refusals.watch(rewrite.apply(command)));
+    }
+  }
+
+  /** Lets the trash expire, as the entity's timer does. */
+  public void purgeTrash() {
+    if (running != null) {
+      running.server.purgeTrash(ClusterView.EMPTY);
     }
   }
 

@@ -40,6 +40,7 @@ final class InJvmCommand extends Process {
           "code",
           "directory",
           "doctor",
+          "du",
           "give-up",
           "invite",
           "key",
@@ -53,7 +54,8 @@ final class InJvmCommand extends Process {
           "rmvol",
           "share",
           "snapshot",
-          "status");
+          "status",
+          "trash");
 
   private static final Pattern PORT_OPTION = Pattern.compile(" --port[ =](\\d+)");
 

@@ -23,11 +23,11 @@ final class MountScreen implements TopCommand.Screen {
   private static final int MAX_ATTRIBUTE_BYTES = 64 << 10;
   private static final String SLOW_FORMAT = "%9s %7s  %-12s %15s  %s%n";
 
-  private record Process(int pid, String command) {
+  private record Program(int pid, String command) {
     /** The kernel names the calling thread, which may have ended. */
-    static Process ofThread(int thread) {
+    static Program ofThread(int thread) {
       if (thread == 0) {
-        return new Process(0, "(kernel)");
+        return new Program(0, "(kernel)");
       }
       try {
         int pid =
@@ -38,9 +38,9 @@ final class MountScreen implements TopCommand.Screen {
                 .findFirst()
                 .orElse(thread);
         byte[] name = Files.readAllBytes(Path.of("/proc/" + pid + "/comm"));
-        return new Process(pid, new String(name, StandardCharsets.UTF_8).strip());
+        return new Program(pid, new String(name, StandardCharsets.UTF_8).strip());
       } catch (IOException e) {
-        return new Process(0, "(exited)");
+        return new Program(0, "(exited)");
       }
     }
 
@@ -50,7 +50,7 @@ final class MountScreen implements TopCommand.Screen {
   }
 
   private final MountActivity.Report report;
-  private final Map<Integer, Process> byThread = new HashMap<>();
+  private final Map<Integer, Program> byThread = new HashMap<>();
 
   private MountScreen(MountActivity.Report report) {
     this.report = report;
@@ -72,12 +72,12 @@ final class MountScreen implements TopCommand.Screen {
             new String(text.array(), 0, text.position(), StandardCharsets.UTF_8)));
   }
 
-  private Process processOf(int thread) {
-    return byThread.computeIfAbsent(thread, Process::ofThread);
+  private Program processOf(int thread) {
+    return byThread.computeIfAbsent(thread, Program::ofThread);
   }
 
   private List<LoadTable> tables() {
-    Map<Process, Map<String, Load>> processes = new HashMap<>();
+    Map<Program, Map<String, Load>> processes = new HashMap<>();
     for (MountActivity.Calls calls : report.callers()) {
       processes
           .computeIfAbsent(processOf(calls.thread()), _ -> new HashMap<>())
@@ -99,7 +99,7 @@ final class MountScreen implements TopCommand.Screen {
             processes.entrySet().stream().map(e -> row(e.getKey(), e.getValue())).toList()));
   }
 
-  private static LoadTable.Row row(Process process, Map<String, Load> byOperation) {
+  private static LoadTable.Row row(Program process, Map<String, Load> byOperation) {
     String mostly = RecentLoads.busiest(byOperation, 1).getFirst().getKey();
     return new LoadTable.Row(
         process.text() + ", mostly " + mostly,

@@ -5,7 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.trash.TrashUsage;
-import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.gateway.admin.VolumeAdmin;
 import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;

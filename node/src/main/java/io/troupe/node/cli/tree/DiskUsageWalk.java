@@ -7,7 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributesAndLayout;
 import io.troupe.actors.volume.DirectoryUsagePage;
 import io.troupe.backup.Progress;
-import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.gateway.admin.VolumeAdmin;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;

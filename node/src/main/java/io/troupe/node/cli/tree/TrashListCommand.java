@@ -3,7 +3,7 @@ package io.troupe.node.cli.tree;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.trash.TrashEntry;
-import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.gateway.admin.VolumeAdmin;
 import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
 import java.time.Instant;

@@ -7,7 +7,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.trash.TrashEntry;
 import io.troupe.backup.Progress;
-import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.gateway.admin.VolumeAdmin;
 import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.troupe.node.cli.tree;
 
 import io.troupe.actors.fs.FileNameTextEncoding;
 import io.troupe.actors.fs.Name;
-import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.gateway.admin.VolumeAdmin;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;

@@ -5,11 +5,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.permission.TrashAccess;
 import io.troupe.actors.permission.UserIdentity;
 import io.troupe.actors.trash.TrashEntry;
 import io.troupe.actors.trash.TrashPage;
 import io.troupe.actors.volume.DirectoryUsagePage;
-import io.troupe.gateway.client.VolumeAdmin;
+import io.troupe.gateway.admin.VolumeAdmin;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -106,7 +107,7 @@ final class TrashWalk {
       for (long before = Long.MAX_VALUE; before != 0; ) {
         Optional<TrashPage> page =
             read(directory, volume.listTrash(directory.inode(), before))
-                .map(p -> user.map(u -> p.visibleTo(u, volume.root())).orElse(p));
+                .map(p -> user.map(u -> new TrashAccess(u, volume.root()).filter(p)).orElse(p));
         hidden += page.map(TrashPage::hidden).orElse(0);
         List<TrashEntry> entries =
             page.map(TrashPage::entries).orElse(List.of()).stream()

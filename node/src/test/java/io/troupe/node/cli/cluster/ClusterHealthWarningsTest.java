@@ -442,8 +442,8 @@ class ClusterHealthWarningsTest {
                         List.of(masterReport(1, 1, new MemberStatus(node(4), false, 50, 100))))
                     .json()))
         .isEqualTo(
-            "{\"degraded\":true,\"endangered\":3,\"incomplete\":3,\"secondsLeft\":300,\"sets\":3,"
-                + "\"withoutWitness\":0}");
+            "{\"backfillPercent\":50,\"backfilling\":1,\"degraded\":true,\"endangered\":3,"
+                + "\"incomplete\":3,\"secondsLeft\":300,\"sets\":3,\"withoutWitness\":0}");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package io.troupe.gateway.client;
+package io.troupe.gateway.admin;
 
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.ask.AsyncResultCombinators;
@@ -41,19 +41,17 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The metadata requests of the commands that examine one volume or manage its trash. They need no
  * session, and are retried across a failover. Thread-safe.
  */
-@InternalApi
 public final class VolumeAdmin {
   private final ClusterRpcClient cluster;
   private final VolumeId volume;
   private final MetadataRpcClient mrc;
 
-  VolumeAdmin(ClusterRpcClient cluster, VolumeId volume, RetryExecutor retry) {
+  public VolumeAdmin(ClusterRpcClient cluster, VolumeId volume, RetryExecutor retry) {
     this.cluster = cluster;
     this.volume = volume;
     this.mrc = new MetadataRpcClient(cluster, retry, MetadataDurability.ALWAYS);
