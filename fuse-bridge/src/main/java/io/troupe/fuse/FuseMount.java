@@ -145,6 +145,7 @@ public final class FuseMount implements AutoCloseable {
       throws IOException, InterruptedException {
     long crashNanos = System.nanoTime() - sinceCrash.toNanos();
     MountHandoverState.MountParameters previous = inherited.state().mount();
+    fs.mountedAt(previous.directory());
     FuseOperationDispatcher fuseOperationDispatcher =
         new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     fuseOperationDispatcher.takeOver(
@@ -222,6 +223,7 @@ public final class FuseMount implements AutoCloseable {
       OnMounted onMounted)
       throws IOException {
     Path at = staging.map(StagingMountPoint::path).orElse(path);
+    fs.mountedAt(path);
     FuseOperationDispatcher fuseOperationDispatcher =
         new FuseOperationDispatcher(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     RootInodeMapping rootInodeMapping =

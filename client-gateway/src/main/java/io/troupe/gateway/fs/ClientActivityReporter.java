@@ -9,6 +9,7 @@ import io.troupe.actors.metrics.Load;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.ProcessIdentity;
 import io.troupe.gateway.rpc.ClusterRpcClient;
+import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -19,6 +20,12 @@ final class ClientActivityReporter {
   private long operations;
   private long readBytes;
   private long writtenBytes;
+  private volatile String label = ProcessIdentity.LABEL;
+
+  /** Thread-safe. */
+  void mountedAt(Path directory) {
+    label = ProcessIdentity.LABEL + " at " + directory;
+  }
 
   /** Counts a request that has started. */
   void count(GatewayRequest<?> request, CompletionStage<?> reply) {
@@ -52,7 +59,7 @@ final class ClientActivityReporter {
       var unused =
           cluster.<Done>askVolume(
               new PartitionId(volume, 0),
-              r -> new VolumeCommand.ReportActivity(client, ProcessIdentity.LABEL, load, r));
+              r -> new VolumeCommand.ReportActivity(client, label, load, r));
     }
   }
 }

@@ -18,6 +18,7 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.succession.Succession;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
@@ -334,4 +335,7 @@ public interface InodeFileSystem {
   default CompletionStage<Result<CheckedContent>> check(long inode) {
     return failed(Errno.EOPNOTSUPP, "this file system has no replicas to verify");
   }
+
+  /** Tells the file system its mount point, by which {@code troupe top} names it. */
+  default void mountedAt(Path directory) {}
 }

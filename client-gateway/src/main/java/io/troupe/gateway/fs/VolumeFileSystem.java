@@ -48,6 +48,7 @@ import io.troupe.gateway.snapshot.VolumeSnapshots;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
@@ -254,6 +255,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   SnapshotParticipant quiesce() {
     return parts.quiesce;
+  }
+
+  @Override
+  public void mountedAt(Path directory) {
+    parts.activity.mountedAt(directory);
   }
 
   /** Reports the calls since the last report. Call it about once a second, in the gateway actor. */

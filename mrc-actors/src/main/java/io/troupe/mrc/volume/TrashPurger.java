@@ -68,6 +68,7 @@ final class TrashPurger {
   private final Set<NodeId> shortNodes = new HashSet<>();
 
   private boolean isRunning;
+  private boolean hadMetadataSpace = true;
   private long expiredUpToMicros;
   private long examinedUpToMicros;
   private long nextRescanNanos;
@@ -104,7 +105,12 @@ final class TrashPurger {
   }
 
   private void expire(long expiryMicros, long nowMicros, Runnable then) {
-    long toMicros = hasMetadataSpace.getAsBoolean() ? expiryMicros : nowMicros;
+    boolean hasSpace = hasMetadataSpace.getAsBoolean();
+    if (!hasSpace && hadMetadataSpace) {
+      LOG.warn("partition={} event=trash-purged-early cause=metadata-disk-full", partition);
+    }
+    hadMetadataSpace = hasSpace;
+    long toMicros = hasSpace ? expiryMicros : nowMicros;
     step(
         n -> n.trash().purge(expiredUpToMicros, toMicros, EVERYTHING),
         step -> {

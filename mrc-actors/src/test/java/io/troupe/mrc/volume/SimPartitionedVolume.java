@@ -136,6 +136,10 @@ final class SimPartitionedVolume {
     return Name.of("n" + ++names);
   }
 
+  Name lastName() {
+    return Name.of("n" + names);
+  }
+
   <T> T any(List<T> all) {
     return all.get(random.nextInt(all.size()));
   }

@@ -13,7 +13,6 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.trash.TrashEntry;
 import io.troupe.actors.trash.TrashPage;
 import io.troupe.actors.trash.TrashRequest;
-import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.testkit.SeededSimulationRunner;
 import java.time.Duration;
@@ -163,19 +162,9 @@ final class TrashSimTest {
   void aDirectoryReturnsWithItsContentsFromOtherPartitions() {
     SimPartitionedVolume volume = volume();
     long directory = volume.directoryIn(1);
+    Name name = volume.lastName();
     long file = fileFrom(volume, volume.directoryIn(2), directory, NAME);
     Attributes root = volume.node(ROOT).namespace().attributes(ROOT).orThrow();
-    Name name =
-        volume
-            .<DirectoryPage>askAndWait(
-                ROOT, r -> new VolumeCommand.ReadDirectory(ROOT, 0, 1_000, r))
-            .orThrow()
-            .entries()
-            .stream()
-            .filter(e -> e.attributes().inode() == directory)
-            .findAny()
-            .orElseThrow()
-            .name();
     volume.unlink(directory, NAME);
     volume.<Done>askAndWait(ROOT, r -> new VolumeCommand.RemoveDirectory(ROOT, name, r)).orThrow();
 
@@ -225,7 +214,11 @@ final class TrashSimTest {
             }
             volume.runFor(50);
           }
-          volume.runFor(120_000);
+          // Ticks resume the transactions of restarted partitions.
+          for (int second = 0; second < 30; second++) {
+            volume.nodes.forEach(node -> node.process.server.tick());
+            volume.runFor(1_000);
+          }
 
           list(volume, directory).forEach(entry -> restore(volume, directory, entry).orThrow());
           files.forEach(

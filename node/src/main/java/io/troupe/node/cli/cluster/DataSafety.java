@@ -173,7 +173,7 @@ final class DataSafety {
     if (coding.isDegraded() || parts.stream().anyMatch(Part::isDegraded)) {
       return Level.DEGRADED;
     }
-    return spareNodes() == 0 ? Level.UNPROTECTED : Level.SAFE;
+    return spareNodes() == 0 || !survivesHost() ? Level.UNPROTECTED : Level.SAFE;
   }
 
   String survival() {
@@ -265,6 +265,10 @@ final class DataSafety {
       return List.of(
           new Action(
               "Protection needs three nodes. Get a token for each new one:", "troupe invite"));
+    }
+    if (spareNodes() > 0) {
+      return List.of(
+          new Action("Add nodes on further machines. Get a token for each:", "troupe invite"));
     }
     return weakestRoles()
         .map(

@@ -140,7 +140,7 @@ record VolumeHoldings(
           "the trash holds %s in %s for %s"
               .formatted(
                   ByteSize.format(trash.bytes()),
-                  Pluralizer.count(trash.inodes(), "file"),
+                  Pluralizer.count(trash.inodes(), "item"),
                   IntervalConverter.format(trash.retention())));
     }
     return parts.isEmpty()

@@ -65,8 +65,8 @@ final class DataSafetyTest {
     assertThat(safety(node(2, "b", true), node(3, "c", true), 100, 100, 100).line())
         .isEqualTo(
             "Your data is safe. The cluster would survive the failure of any one node, or of a whole machine.");
-    assertThat(safety(node(2, "b", true), node(3, "b", true), 100, 100, 100).survival())
-        .contains("but not of a whole machine");
+    assertThat(safety(node(2, "b", true), node(3, "b", true), 100, 100, 100).line())
+        .contains("is not protected", "but not of a whole machine");
   }
 
   @Test
