@@ -179,9 +179,9 @@ final class DataSafety {
   String survival() {
     long spare = spareNodes();
     if (spare <= 0) {
-      return "%s %s."
-          .formatted(
-              spare < 0 ? "The outage affects" : "One node's failure can stop", weakestParts());
+      return spare < 0
+          ? "The outage affects %s.".formatted(weakestParts())
+          : "The next failure of a node could make %s unavailable.".formatted(weakestParts());
     }
     if (isUnknown()) {
       return "It is unknown which failure the cluster would survive.";

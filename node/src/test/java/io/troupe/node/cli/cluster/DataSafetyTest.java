@@ -74,7 +74,8 @@ final class DataSafetyTest {
     DataSafety safety = safety(node(2, "b", true), node(3, "c", true), 100, 40, 90);
 
     assertThat(safety.level()).isEqualTo(DataSafety.Level.DEGRADED);
-    assertThat(safety.survival()).isEqualTo("One node's failure can stop file data.");
+    assertThat(safety.survival())
+        .isEqualTo("The next failure of a node could make file data unavailable.");
   }
 
   @Test
