@@ -37,7 +37,8 @@ export function safety(state, isStale) {
       ? [el('h3', {}, 'What to do'),
         el('ul', {}, actions.map(a => el('li', {}, a.text, a.command && command(a.command, state.nodes))))]
       : !isStale && el('p', {class: 'muted'},
-        concerns.length > 0 ? 'See the details below.' : level === 'safe' ? 'You need not do anything.' : ''));
+        state.report.copies.backfilling > 0 ? 'Troupe is rebuilding the missing copies.'
+          : concerns.length > 0 ? 'See the details below.' : level === 'safe' ? 'You need not do anything.' : ''));
 }
 
 function space({report, forecast}) {
@@ -123,7 +124,7 @@ function host(name, members) {
 export function machines({report}) {
   const sites = Map.groupBy(report.services.toSorted(byText(node => `${node.site} ${node.address}`)), node => node.site);
   return [el('h2', {}, 'Machines'),
-    el('p', {class: 'muted'}, 'Each bar is a data disk with its fill, and × is an offline node. Open a machine to see its nodes.'),
+    el('p', {class: 'muted'}, 'Each bar is a data disk with its fill, in amber from 85 % and in red from 95 %. × is an offline node. Open a machine to see its nodes.'),
     [...sites].map(([site, members]) => [
       (site || sites.size > 1) && el('h3', {}, site ? `Site ${site}` : 'Without a site'),
       el('div', {class: 'hosts'}, [...Map.groupBy(members, node => node.host)].map(([name, some]) => host(name, some)))])];
