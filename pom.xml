@@ -34,7 +34,10 @@
     <module>fuse-bridge</module>
     <module>backup</module>
     <module>s3</module>
+    <module>integrations/csi-protocol</module>
+    <module>integrations/csi</module>
     <module>node</module>
+    <module>integrations/hadoop</module>
     <module>system-tests</module>
     <module>bench</module>
   </modules>
@@ -65,6 +68,9 @@
     <mvstore.version>2.4.240</mvstore.version>
     <aircompressor.version>3.7</aircompressor.version>
     <awssdk.version>2.59.7</awssdk.version>
+    <grpc.version>1.85.1</grpc.version>
+    <protobuf.version>4.36.2</protobuf.version>
+    <hadoop.version>3.5.0</hadoop.version>
     <jetty.version>12.1.15</jetty.version>
     <!-- ConsoleHandler names this version in the path of its files. -->
     <uplot.version>1.6.30</uplot.version>
@@ -111,6 +117,23 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-bom</artifactId>
+        <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-javalite</artifactId>
+        <version>${protobuf.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.hadoop</groupId>
+        <artifactId>hadoop-common</artifactId>
+        <version>${hadoop.version}</version>
       </dependency>
       <dependency>
         <groupId>io.aeron</groupId>
@@ -456,6 +479,16 @@
       <dependency>
         <groupId>io.troupe</groupId>
         <artifactId>troupe-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.troupe</groupId>
+        <artifactId>troupe-csi-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.troupe</groupId>
+        <artifactId>troupe-csi</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -14,8 +14,8 @@
   <name>Troupe lint</name>
   <description>Runs javac's warnings, Error Prone and NullAway over the sources of all modules in one JVM, so that the checkers start only once</description>
 
-  <!-- The libraries of all modules. This module depends on no Troupe module, so it can run in parallel with their
-       builds. -->
+  <!-- The libraries of all modules. This module depends on no Troupe module but the generated CSI messages, so it can
+       run in parallel with their builds. -->
   <dependencies>
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -110,6 +110,31 @@
       <artifactId>jetty-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.troupe</groupId>
+      <artifactId>troupe-csi-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty-shaded</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.hadoop</groupId>
+      <artifactId>hadoop-client-api</artifactId>
+      <version>${hadoop.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.hadoop</groupId>
+      <artifactId>hadoop-common</artifactId>
+      <version>${hadoop.version}</version>
+      <classifier>tests</classifier>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>
@@ -172,6 +197,10 @@
                 <root>${project.basedir}/../backup/src/test/java</root>
                 <root>${project.basedir}/../s3/src/main/java</root>
                 <root>${project.basedir}/../s3/src/test/java</root>
+                <root>${project.basedir}/../integrations/csi/src/main/java</root>
+                <root>${project.basedir}/../integrations/csi/src/test/java</root>
+                <root>${project.basedir}/../integrations/hadoop/src/main/java</root>
+                <root>${project.basedir}/../integrations/hadoop/src/test/java</root>
                 <root>${project.basedir}/../node/src/main/java</root>
                 <root>${project.basedir}/../node/src/test/java</root>
                 <root>${project.basedir}/../system-tests/src/test/java</root>

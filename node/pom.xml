@@ -43,6 +43,10 @@
       <artifactId>jetty-server</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.troupe</groupId>
+      <artifactId>troupe-csi</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.webjars.npm</groupId>
       <artifactId>uplot</artifactId>
     </dependency>
@@ -143,6 +147,14 @@
                   <artifact>org.eclipse.jetty:jetty-util</artifact>
                   <excludes>
                     <exclude>org/eclipse/jetty/util/preventers/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- The CSI driver uses a Unix socket without TLS. -->
+                  <artifact>io.grpc:grpc-netty-shaded</artifact>
+                  <excludes>
+                    <exclude>META-INF/native/*tcnative*</exclude>
+                    <exclude>META-INF/native-image/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -36,6 +36,7 @@ import picocli.CommandLine.Command;
     footer = {
       "  compare    Compares Troupe with other file systems, or two builds of Troupe.",
       "  everyday   Measures cp -a, mv and truncates against their plain counterparts.",
+      "  spark      Compares Spark on troupe:// with Spark on a mount.",
       "  striping   Measures how much faster one program gets with more OSDs.",
       "  floors     Runs the benchmarks in bench/floors.tsv, and checks their floors."
     },

@@ -42,6 +42,7 @@ final class ArchitectureTest {
     "fuse",
     "backup",
     "s3",
+    "csi",
     "node"
   };
 
@@ -87,6 +88,8 @@ final class ArchitectureTest {
   @ArchTest static final ArchRule FUSE = uses("fuse", "actors", "gateway");
   @ArchTest static final ArchRule BACKUP = uses("backup", "actors", "gateway");
   @ArchTest static final ArchRule S3 = uses("s3", "actors", "gateway");
+
+  @ArchTest static final ArchRule CSI = uses("csi", "actors", "gateway", "fuse");
 
   @ArchTest
   static final ArchRule PACKAGES_HAVE_NO_CYCLES =

@@ -21,7 +21,12 @@ public record TrashAccess(UserIdentity user, long root) {
 
   public TrashPage filter(TrashPage page) {
     List<TrashEntry> own = page.entries().stream().filter(this::permits).toList();
-    return new TrashPage(own, page.hidden() + page.entries().size() - own.size(), page.next());
+    long hiddenMicros =
+        page.entries().stream()
+            .filter(e -> e.attributes().isPresent() && !permits(e))
+            .mapToLong(TrashEntry::removedMicros)
+            .reduce(page.hiddenMicros(), Math::max);
+    return new TrashPage(own, hiddenMicros, page.next());
   }
 
   private boolean isOwner(TrashEntry entry) {

@@ -16,6 +16,8 @@ import jdk.jfr.consumer.RecordingFile;
  * so their share of all processor time is smaller.
  */
 record CountingProfile(Path directory, List<BenchNodeProcess> processes) {
+  private static final int MIN_SAMPLES = 500;
+
   /** Everything that these classes call is counting. */
   private static final Pattern COUNTERS =
       Pattern.compile(
@@ -47,10 +49,14 @@ record CountingProfile(Path directory, List<BenchNodeProcess> processes) {
             command));
   }
 
-  /** Prints the share of each process, and returns that of all samples in percent. */
+  /**
+   * Prints the share of each process, and returns the highest in percent. Nearly idle processes
+   * count only in the sum.
+   */
   double stop() throws IOException, InterruptedException {
     long all = 0;
     long counting = 0;
+    double highest = 0;
     for (BenchNodeProcess process : processes) {
       Path file = directory.resolve(process.name() + ".jfr").toAbsolutePath();
       jcmd(process, "JFR.stop name=counting filename=\"" + file + "\"");
@@ -60,9 +66,12 @@ record CountingProfile(Path directory, List<BenchNodeProcess> processes) {
           "%-12s %6d samples, %5d of them counting%n", process.name(), samples.size(), found);
       all += samples.size();
       counting += found;
+      if (samples.size() >= MIN_SAMPLES) {
+        highest = Math.max(highest, (double) found / samples.size());
+      }
     }
     DataMismatchException.throwUnless(all > 0, "JFR has taken no samples");
-    return 100.0 * counting / all;
+    return 100 * Math.max(highest, (double) counting / all);
   }
 
   private static boolean isCounting(RecordedEvent sample) {

@@ -3,6 +3,7 @@ package io.troupe.gateway.admin;
 import io.troupe.actors.access.ClientKeyPermissions;
 import io.troupe.actors.ask.AsyncResultCombinators;
 import io.troupe.actors.directory.ClusterFeature;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -60,6 +61,11 @@ public final class VolumeAdmin {
   /** Returns the directory that this client's key shows as the root. */
   public long root() {
     return cluster.grant().map(ClientKeyPermissions::root).orElse(FileId.ROOT_INODE);
+  }
+
+  /** Returns the cluster as this client last saw it. */
+  public ClusterView lastView() {
+    return cluster.view();
   }
 
   public PartitionId rootPartition() {

@@ -22,6 +22,7 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.fs.CheckedContent;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.fs.RecursiveDelete;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.fs.VolumeQuotas;
 import io.troupe.gateway.fs.VolumeStatistics;

@@ -34,6 +34,9 @@ final class HelpExamples {
       troupe session evict home 5f3a9c0e71b2d846
       troupe share smb /mnt/home --name home
       troupe s3 key create alice --volume home:/data --user alice
+      troupe csi controller --node head --volume kubernetes
+      troupe csi node --name worker1 --mounts /mounts
+      troupe csi bootstrap --data /data --ca ca --key-secret key
       troupe s3 key list
       troupe s3 key revoke alice
       troupe s3 serve --listen 0.0.0.0:9000 --certificate s3.pem --node head

@@ -26,7 +26,8 @@ final class HelpLayout {
 
   private static final List<Group> GROUPS =
       List.of(
-          new Group("Run", List.of("up", "node", "mount", "umount", "remount", "share", "s3")),
+          new Group(
+              "Run", List.of("up", "node", "mount", "umount", "remount", "share", "s3", "csi")),
           new Group(
               "Volumes and files",
               List.of(

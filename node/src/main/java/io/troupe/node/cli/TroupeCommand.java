@@ -13,6 +13,7 @@ import io.troupe.node.cli.keys.ClientKeyCommand;
 import io.troupe.node.cli.keys.CreateJoinTokenCommand;
 import io.troupe.node.cli.keys.KeyManagementCommand;
 import io.troupe.node.cli.keys.LoginCommand;
+import io.troupe.node.cli.kubernetes.CsiCommand;
 import io.troupe.node.cli.lsm.OfflineLsmToolsCommand;
 import io.troupe.node.cli.output.CommandFailedException;
 import io.troupe.node.cli.output.ErrorMessageFormatter;
@@ -83,6 +84,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       RemountCommand.class,
       ShareCommand.class,
       S3Command.class,
+      CsiCommand.class,
       WatchDirectoryCommand.class,
       BackupCommand.class,
       FileInfoCommand.class,

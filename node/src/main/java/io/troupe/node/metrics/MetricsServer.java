@@ -1,7 +1,9 @@
 package io.troupe.node.metrics;
 
+import com.sun.net.httpserver.HttpExchange;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.exporter.httpserver.DefaultHandler;
 import io.prometheus.metrics.exporter.httpserver.HTTPServer;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -54,7 +57,8 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<Map<String, List<Quota>>> quotas,
       Supplier<Map<String, SnapshotList>> snapshots,
       Supplier<Map<Integer, CodingStatus>> coding,
-      CacheCounters cache) {}
+      CacheCounters cache,
+      BooleanSupplier isCaughtUp) {}
 
   private MetricsServer(InetSocketAddress address, Optional<Sources> sources) throws IOException {
     sources.ifPresent(this::register);
@@ -65,7 +69,21 @@ public final class MetricsServer implements AutoCloseable {
             .inetAddress(address.getAddress())
             .port(address.getPort())
             .registry(registry)
+            .defaultHandler(exchange -> answerOther(exchange, sources))
             .buildAndStart();
+  }
+
+  /** Answers {@code /ready}, for which a rolling restart waits before it stops the next node. */
+  private static void answerOther(HttpExchange exchange, Optional<Sources> sources)
+      throws IOException {
+    try (exchange) {
+      boolean isReady = sources.map(s -> s.isCaughtUp().getAsBoolean()).orElse(true);
+      if (exchange.getRequestURI().getPath().equals("/ready")) {
+        exchange.sendResponseHeaders(isReady ? 200 : 503, -1);
+      } else {
+        new DefaultHandler("/metrics").handle(exchange);
+      }
+    }
   }
 
   private void register(Sources sources) {

@@ -36,11 +36,11 @@ import org.slf4j.LoggerFactory;
  * a new CA. It runs without a key if its former cluster or its seeds ({@link
  * SeedNodeSecurityProbe}) are unauthenticated.
  */
-final class NodeKeyEnrolment {
+public final class NodeKeyEnrolment {
   private static final Logger LOG = LoggerFactory.getLogger(NodeKeyEnrolment.class);
 
   static final String KEY = "key.pem";
-  static final String AUTHORITY = "authority.pem";
+  public static final String AUTHORITY = "authority.pem";
   static final String KEY_REGISTRY = "keys";
 
   /** The file with the secret of the token that was already redeemed. */
@@ -359,6 +359,12 @@ final class NodeKeyEnrolment {
   }
 
   IssuedKeyRegistry loadKeyRegistry(Consumer<CertificateSubject> onRevoked) throws IOException {
+    return loadKeyRegistry(root, onRevoked);
+  }
+
+  /** Loads the registry in a data directory. */
+  public static IssuedKeyRegistry loadKeyRegistry(Path root, Consumer<CertificateSubject> onRevoked)
+      throws IOException {
     Path file = root.resolve(KEY_REGISTRY);
     return new IssuedKeyRegistry(
         Files.exists(file) ? Files.readAllLines(file, StandardCharsets.ISO_8859_1) : List.of(),

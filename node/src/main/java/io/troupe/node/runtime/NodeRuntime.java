@@ -96,6 +96,7 @@ public final class NodeRuntime implements AutoCloseable {
   private final CompletableFuture<Optional<String>> ended;
   private final MountBufferFiles bufferFiles;
   private Optional<MetricsServer> metrics = Optional.empty();
+  private volatile boolean isCaughtUp;
   private Optional<S3Gateway> s3 = Optional.empty();
 
   NodeRuntime(
@@ -163,13 +164,19 @@ public final class NodeRuntime implements AutoCloseable {
                       new QuotaMetricsFetcher(dirViewCache, entities, SCRAPE_TIMEOUT)::read,
                       () -> MrcRole.storedSnapshots(dirViewCache, store),
                       () -> osd.map(OsdRole::codingStatus).orElse(Map.of()),
-                      osd.map(OsdRole::cacheCounters).orElseGet(CacheCounters::new))));
+                      osd.map(OsdRole::cacheCounters).orElseGet(CacheCounters::new),
+                      () -> isCaughtUp)));
     }
     return this;
   }
 
   public NodeId node() {
     return data.node();
+  }
+
+  /** Records that this node's replicas have become up to date since its start. */
+  public void markCaughtUp() {
+    isCaughtUp = true;
   }
 
   /** Returns how far this node lags in its replicated groups. */

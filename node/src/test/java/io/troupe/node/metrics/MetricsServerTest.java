@@ -43,6 +43,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -78,6 +80,10 @@ class MetricsServerTest {
   }
 
   private static MetricsServer.Sources sources(Store store) {
+    return sources(store, () -> true);
+  }
+
+  private static MetricsServer.Sources sources(Store store, BooleanSupplier isCaughtUp) {
     return new MetricsServer.Sources(
         NODE,
         MetricsServerTest::view,
@@ -103,7 +109,8 @@ class MetricsServerTest {
                     1,
                     1,
                     Optional.of("no OSD"))),
-        new CacheCounters());
+        new CacheCounters(),
+        isCaughtUp);
   }
 
   private static SnapshotInfo backup(String name, long second) {
@@ -123,6 +130,26 @@ class MetricsServerTest {
     try (HttpClient http = HttpClient.newHttpClient()) {
       return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString())
           .body();
+    }
+  }
+
+  @Test
+  void isReadyOnlyOnceTheNodeHasCaughtUp() throws Exception {
+    AtomicBoolean isCaughtUp = new AtomicBoolean();
+    try (Store store = Store.open(dir, StoreOptions.defaults());
+        MetricsServer metrics =
+            MetricsServer.serve("127.0.0.1:0", sources(store, isCaughtUp::get));
+        HttpClient http = HttpClient.newHttpClient()) {
+      HttpRequest ready =
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + metrics.port() + "/ready"))
+              .build();
+      assertThat(http.send(ready, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(503);
+
+      isCaughtUp.set(true);
+
+      assertThat(http.send(ready, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(200);
     }
   }
 
@@ -194,7 +221,8 @@ class MetricsServerTest {
                           Map::of,
                           Map::of,
                           Map::of,
-                          new CacheCounters())))
+                          new CacheCounters(),
+                          () -> true)))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(wrong);
     }

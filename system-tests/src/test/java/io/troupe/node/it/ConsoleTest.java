@@ -69,9 +69,18 @@ final class ConsoleTest {
     return browser.findElement(By.id(id)).getText();
   }
 
-  private void await(String id, String part) {
+  /** Returns the text of an element once it has the part. */
+  private String await(String id, String part) {
+    String[] seen = {""};
     try {
-      TestConditionPoller.holds(part, LIMIT, () -> text(id).contains(part));
+      TestConditionPoller.holds(
+          part,
+          LIMIT,
+          () -> {
+            seen[0] = text(id);
+            return seen[0].contains(part);
+          });
+      return seen[0];
     } catch (AssertionError e) {
       throw new AssertionError(browser.findElement(By.tagName("body")).getText(), e);
     }
@@ -111,11 +120,16 @@ final class ConsoleTest {
       await("summary", "1 of 4 offline");
       await("summary", "lack a copy");
       await("safety", "some copies are missing");
-      await("safety", "troupe osd remove");
+      String[] copied =
+          await("safety", "troupe osd remove")
+              .lines()
+              .filter(line -> line.startsWith("troupe"))
+              .findAny()
+              .orElseThrow()
+              .replaceFirst(" ?Copy$", "")
+              .split(" ", -1);
 
       cluster.osd(TEST_JVM, 3);
-      String[] copied =
-          browser.findElement(By.cssSelector("#safety code")).getText().split(" ", -1);
       try (TroupeProcess removal =
           TroupeProcess.start("", List.of(copied).subList(1, copied.length))) {
         await("summary", "Nothing to rebuild");

@@ -6,6 +6,12 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.trash.TrashEntry;
+import io.troupe.gateway.admin.VolumeAdmin;
+import io.troupe.gateway.client.TroupeClient;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestConditionPoller;
 import io.troupe.testkit.TestPrerequisite;
@@ -75,7 +81,8 @@ final class TrashAndTopTest {
     try {
       sh("rm -rf tree");
       assertThat(troupe("trash list " + mount.resolve("tree"))).contains("/tree/6/sub/20");
-      assertThat(troupe("status")).contains("the trash holds");
+      TestConditionPoller.holds(
+          "status shows the trash", LIMIT, () -> troupe("status").contains("the trash holds"));
 
       assertThat(troupe("trash restore " + mount.resolve("tree") + " --key " + key))
           .startsWith("restored 125 files and 13 directories");
@@ -134,6 +141,11 @@ final class TrashAndTopTest {
     assertThat(troupe("trash restore home:/drop")).contains("the trash has nothing of yours");
     troupe("trash restore home:/keep");
     assertThat(sh("cat keep/f")).isEqualTo("1\n");
+
+    sh("cd keep; ln f g; rm f g");
+    assertThat(troupe("trash empty home:/keep/f")).contains("a hard link beside it");
+    troupe("trash restore home:/keep/g");
+    assertThat(sh("cat keep/g")).isEqualTo("1\n");
   }
 
   @Test
@@ -157,7 +169,38 @@ final class TrashAndTopTest {
     troupe("trash restore home:/closed --key " + user);
     troupe("trash restore home:/ --key " + subtree);
 
+    assertRefused(user, "/closed");
+    assertRefused(subtree, "/share");
     assertThat(sh("ls closed; ls share")).isEqualTo("own\nlater\n");
+  }
+
+  /**
+   * Sends the requests for the remaining entry of a directory, which the command would not send.
+   */
+  private void assertRefused(Path restricted, String path) throws IOException {
+    long directory = fixture.file(path).inode();
+    VolumeId volume = fixture.home.id();
+    TrashEntry entry =
+        fixture
+            .operator
+            .admin()
+            .volume(volume, LIMIT)
+            .listTrash(directory, Long.MAX_VALUE)
+            .toCompletableFuture()
+            .join()
+            .orThrow()
+            .entries()
+            .getFirst();
+    try (TroupeClient client = fixture.cluster.connect(restricted)) {
+      VolumeAdmin requests = client.admin().volume(volume, LIMIT);
+      for (var reply :
+          List.of(
+              requests.restore(directory, entry, entry.name()), requests.purge(directory, entry))) {
+        assertThat(reply.toCompletableFuture().join())
+            .isInstanceOfSatisfying(
+                Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EACCES));
+      }
+    }
   }
 
   @Test

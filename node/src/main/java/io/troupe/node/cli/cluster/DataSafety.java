@@ -111,7 +111,7 @@ final class DataSafety {
                         .filter(MemberStatus::isCompleteReplica)
                         .map(MemberStatus::node))
             .orElseGet(() -> record.members().stream().filter(n -> !group.witnesses().contains(n)))
-            .filter(n -> view.isOnline(n) && !hasStorageFault(n))
+            .filter(n -> view.isOnline(n) && !(group.role() == Role.OSD && hasStorageFault(n)))
             .toList();
     boolean survivesHost =
         record.members().stream()

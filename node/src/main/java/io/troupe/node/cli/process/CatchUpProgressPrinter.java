@@ -34,6 +34,7 @@ final class CatchUpProgressPrinter {
         TimeUnit.SECONDS.sleep(1);
       }
       awaitBackfill(node);
+      node.markCaughtUp();
       System.out.printf(
           "Node %s has everything%s%n",
           node.node(),

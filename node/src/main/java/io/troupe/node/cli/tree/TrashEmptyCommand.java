@@ -5,18 +5,19 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.trash.TrashEntry;
 import io.troupe.backup.Progress;
 import io.troupe.gateway.admin.VolumeAdmin;
-import io.troupe.node.cli.output.ByteSize;
 import io.troupe.node.cli.output.JsonOutput;
 import io.troupe.node.cli.output.Pluralizer;
 import io.troupe.node.cli.output.ProgressBar;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import picocli.CommandLine.Command;
 
@@ -41,16 +42,35 @@ final class TrashEmptyCommand extends AbstractTrashCommand {
           .run(
               problems,
               directory ->
-                  page -> {
-                    Map<Boolean, List<Found>> isDirectory =
-                        page.stream()
-                            .map(e -> new Found(directory, e))
-                            .collect(Collectors.partitioningBy(f -> f.entry().isDirectory()));
-                    directoriesByDepth
-                        .computeIfAbsent(directory.depth(), _ -> new ConcurrentLinkedQueue<>())
-                        .addAll(isDirectory.getOrDefault(true, List.of()));
-                    purge(volume, isDirectory.getOrDefault(false, List.of()), bar.progress());
-                    return page;
+                  new TrashWalk.Visitor() {
+                    /** The MRC tells hard links apart only by their directories. */
+                    private final Set<Long> ofOtherNames = new HashSet<>();
+
+                    @Override
+                    public void skip(List<TrashEntry> others) {
+                      others.forEach(e -> ofOtherNames.add(e.inode()));
+                    }
+
+                    @Override
+                    public List<TrashEntry> visit(List<TrashEntry> page) {
+                      List<Found> files = new ArrayList<>();
+                      for (TrashEntry e : page) {
+                        if (e.isDirectory()) {
+                          directoriesByDepth
+                              .computeIfAbsent(
+                                  directory.depth(), _ -> new ConcurrentLinkedQueue<>())
+                              .add(new Found(directory, e));
+                        } else if (ofOtherNames.contains(e.inode())) {
+                          problems.add(
+                              directory.pathOf(e),
+                              "a hard link beside it was removed too; empty their directory to purge both");
+                        } else {
+                          files.add(new Found(directory, e));
+                        }
+                      }
+                      purge(volume, files, bar.progress());
+                      return page;
+                    }
                   });
       for (Queue<Found> level : directoriesByDepth.descendingMap().values()) {
         level.stream()
@@ -60,12 +80,8 @@ final class TrashEmptyCommand extends AbstractTrashCommand {
     }
     System.out.println(
         json
-            ? JsonOutput.of(
-                Map.of(
-                    "purged", purged.files(), "bytes", purged.bytes(), "failed", problems.count()))
-            : "purged %s with %s"
-                .formatted(
-                    Pluralizer.count(purged.files(), "name"), ByteSize.format(purged.bytes())));
+            ? JsonOutput.of(Map.of("purged", purged.files(), "failed", problems.count()))
+            : "purged " + Pluralizer.count(purged.files(), "name"));
   }
 
   private void purge(VolumeAdmin volume, List<Found> some, Progress progress) {
@@ -77,10 +93,6 @@ final class TrashEmptyCommand extends AbstractTrashCommand {
         problems.add(some.get(i).directory().pathOf(entry), f);
       } else {
         progress.addFile();
-        entry
-            .attributes()
-            .filter(a -> a.nlink() == 0)
-            .ifPresent(a -> progress.addBytes(a.sizeBytes()));
       }
     }
   }

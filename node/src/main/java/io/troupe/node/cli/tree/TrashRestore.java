@@ -8,7 +8,6 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.trash.TrashEntry;
 import io.troupe.backup.Progress;
 import io.troupe.gateway.admin.VolumeAdmin;
-import io.troupe.node.cli.output.Pluralizer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -32,6 +31,7 @@ final class TrashRestore {
    */
   static final Duration MAX_PAUSE = Duration.ofSeconds(10);
 
+  private static final Duration MAX_REPLACED_LATER = Duration.ofMinutes(10);
   private static final long MICROS_PER_SECOND = 1_000_000;
 
   private final VolumeAdmin volume;
@@ -76,7 +76,7 @@ final class TrashRestore {
 
   /**
    * Returns when the last removal at or below the target began; empty if there was none. A file
-   * that was purged or replaced, as by an editor's save, counts only if there is nothing else.
+   * that was purged or replaced, as by an editor's save, does not hide a removal shortly before it.
    */
   Optional<Instant> startOfLastRemoval() {
     NavigableSet<Long> seconds = new ConcurrentSkipListSet<>();
@@ -93,10 +93,18 @@ final class TrashRestore {
               }
               return page;
             });
-    return startOfLastRun(seconds.isEmpty() ? others : seconds).map(Instant::ofEpochSecond);
+    return startOfLastRemoval(seconds, others).map(Instant::ofEpochSecond);
   }
 
-  static Optional<Long> startOfLastRun(NavigableSet<Long> seconds) {
+  static Optional<Long> startOfLastRemoval(
+      NavigableSet<Long> seconds, NavigableSet<Long> ofReplaced) {
+    boolean isRecent =
+        !seconds.isEmpty()
+            && ofReplaced.higher(seconds.last() + MAX_REPLACED_LATER.toSeconds()) == null;
+    return startOfLastRun(isRecent ? seconds : ofReplaced);
+  }
+
+  private static Optional<Long> startOfLastRun(NavigableSet<Long> seconds) {
     return seconds.descendingSet().stream()
         .filter(s -> seconds.subSet(s - MAX_PAUSE.toSeconds(), s).isEmpty())
         .findFirst();
@@ -187,15 +195,14 @@ final class TrashRestore {
 
     /** A directory that was never removed keeps the time of the restore, as after any change. */
     @Override
-    public void end(long hidden) {
+    public void end(long hiddenMicros) {
       if (directory.entry().isEmpty() || isParentOfTarget) {
         return;
       }
-      if (hidden > 0) {
+      if (hiddenMicros >= sinceMicros) {
         problems.add(
             directory.path(),
-            "its trash has %s of other users, which they or root can restore"
-                .formatted(Pluralizer.count(hidden, "name")));
+            "its trash also has files of other users, which they or root can restore");
       }
       if (mtimeBefore.isPresent()
           && DirectoryTasks.await(volume.setMtime(directory.inode(), mtimeBefore.get()))

@@ -12,9 +12,11 @@ import io.troupe.actors.trash.TrashPage;
 import io.troupe.actors.volume.DirectoryUsagePage;
 import io.troupe.gateway.admin.VolumeAdmin;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Finds the trash at and below a path. The trash is stored by directory, so the walk visits the
@@ -39,8 +41,11 @@ final class TrashWalk {
     /** Handles a page, and returns the entries into which the walk may descend. */
     List<TrashEntry> visit(List<TrashEntry> page);
 
-    /** Follows the last page, with the number of entries that belong to other users. */
-    default void end(long hidden) {}
+    /** Follows the last page, with the latest {@link TrashPage#hiddenMicros}. */
+    default void end(long hiddenMicros) {}
+
+    /** Precedes a page, with its entries that are not on the way to the target. */
+    default void skip(List<TrashEntry> others) {}
   }
 
   private final VolumeAdmin volume;
@@ -103,22 +108,23 @@ final class TrashWalk {
       }
       boolean isAboveTarget = directory.depth() < target.names().size() - 1;
       Visitor visitor = isAboveTarget ? page -> page : visitors.apply(directory);
-      long hidden = 0;
+      long hiddenMicros = 0;
       for (long before = Long.MAX_VALUE; before != 0; ) {
         Optional<TrashPage> page =
             read(directory, volume.listTrash(directory.inode(), before))
                 .map(p -> user.map(u -> new TrashAccess(u, volume.root()).filter(p)).orElse(p));
-        hidden += page.map(TrashPage::hidden).orElse(0);
-        List<TrashEntry> entries =
+        hiddenMicros = Math.max(hiddenMicros, page.map(TrashPage::hiddenMicros).orElse(0L));
+        Map<Boolean, List<TrashEntry>> isWanted =
             page.map(TrashPage::entries).orElse(List.of()).stream()
-                .filter(e -> only.isEmpty() || only.get().equals(e.name()))
-                .toList();
-        visitor.visit(entries).stream()
+                .collect(
+                    Collectors.partitioningBy(e -> only.isEmpty() || only.get().equals(e.name())));
+        visitor.skip(isWanted.getOrDefault(false, List.of()));
+        visitor.visit(isWanted.getOrDefault(true, List.of())).stream()
             .filter(TrashEntry::isDirectory)
             .forEach(e -> add(directory, e.name(), e.inode(), Optional.of(e)));
         before = page.map(TrashPage::next).orElse(0L);
       }
-      visitor.end(hidden);
+      visitor.end(hiddenMicros);
     }
 
     private void add(Directory parent, Name name, long inode, Optional<TrashEntry> entry) {

@@ -1,4 +1,4 @@
-package io.troupe.gateway.client;
+package io.troupe.gateway.fs;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -7,7 +7,6 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.DirectoryPage;
-import io.troupe.gateway.fs.InodeFileSystem;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -20,7 +19,7 @@ import java.util.concurrent.CompletionStage;
  * in turn. It holds only a page of names per level of the current path. Entries that disappear
  * meanwhile are not an error.
  */
-final class RecursiveDelete {
+public final class RecursiveDelete {
   private static final int PAGE_ENTRIES = 128;
 
   private final InodeFileSystem fs;
@@ -31,12 +30,12 @@ final class RecursiveDelete {
   private final Deque<Level> stack = new ArrayDeque<>();
   private final CompletableFuture<Result<Done>> outcome = new CompletableFuture<>();
 
-  RecursiveDelete(InodeFileSystem fs) {
+  public RecursiveDelete(InodeFileSystem fs) {
     this.fs = fs;
   }
 
   /** Called once. */
-  CompletionStage<Result<Done>> remove(long parent, Name name) {
+  public CompletionStage<Result<Done>> remove(long parent, Name name) {
     fs.lookup(parent, name)
         .whenComplete(
             (found, failure) -> {

@@ -1,0 +1,69 @@
+package io.troupe.hadoop;
+
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.errors.FsException;
+import io.troupe.gateway.client.TroupeClient;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.hadoop.conf.Configuration;
+
+/**
+ * One client for all file systems of a JVM that have the same settings, because a client has
+ * threads and buffers.
+ */
+final class SharedClient implements AutoCloseable {
+  private static final String PREFIX = "fs.troupe.";
+  private static final Map<Map<String, String>, SharedClient> OPEN = new HashMap<>();
+
+  private final Map<String, String> settings;
+  private final TroupeClient client;
+
+  /** Guarded by {@link #OPEN}. */
+  private int users;
+
+  private SharedClient(Map<String, String> settings) {
+    this.settings = settings;
+    Map<String, String> own = new HashMap<>();
+    settings.forEach((key, value) -> own.put("troupe." + key, value));
+    own.remove("troupe.nodes");
+    client =
+        TroupeClient.connect(
+            settings.getOrDefault("nodes", "127.0.0.1"),
+            ConfigFactory.parseMap(own).withFallback(ConfigFactory.defaultOverrides()));
+  }
+
+  /**
+   * {@code fs.troupe.nodes} names the cluster, and any other {@code fs.troupe.KEY} sets {@code
+   * troupe.KEY}.
+   */
+  static SharedClient acquire(Configuration conf) throws IOException {
+    Map<String, String> settings = new HashMap<>(conf.getPropsWithPrefix(PREFIX));
+    settings.keySet().removeIf(key -> key.startsWith("impl"));
+    synchronized (OPEN) {
+      try {
+        SharedClient shared = OPEN.computeIfAbsent(settings, SharedClient::new);
+        shared.users++;
+        return shared;
+      } catch (FsException | IllegalStateException | IllegalArgumentException | ConfigException e) {
+        throw new IOException("cannot connect to Troupe (fs.troupe.nodes): " + e.getMessage(), e);
+      }
+    }
+  }
+
+  TroupeClient client() {
+    return client;
+  }
+
+  @Override
+  public void close() {
+    synchronized (OPEN) {
+      if (--users > 0) {
+        return;
+      }
+      OPEN.remove(settings);
+    }
+    client.close();
+  }
+}
