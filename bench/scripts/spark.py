@@ -26,39 +26,44 @@ def maven(*arguments: str | Path) -> None:
     subprocess.run(["mvn", "-q", "-B", *arguments], cwd=CHECKOUT, check=True, timeout=LIMIT_SECONDS)
 
 
-def class_path(scratch: Path) -> str:
-    """Puts Spark's libraries first, as spark-submit does."""
+def build(scratch: Path) -> tuple[str, Path]:
+    """Returns Spark's class path, and Troupe's jar."""
     maven("-f", JOB, "dependency:build-classpath", f"-Dmdep.outputFile={scratch / 'spark'}")
     # Another classifier keeps the node's jar, and with it the startup caches.
     maven("-Pquick", "-Dtroupe.jar.classifier=unused", "-pl", "integrations/hadoop", "-am", "package")
     for unused in CHECKOUT.glob("node/target/*-unused.jar"):
         unused.unlink()
     jar = max(CHECKOUT.glob("integrations/hadoop/target/*-all.jar"), key=os.path.getmtime)
-    return f"{(scratch / 'spark').read_text()}:{jar}"
+    return (scratch / "spark").read_text(), jar
 
 
-def run_job(options: argparse.Namespace, peer: compare.Peer, classes: str) -> str:
+def run_job(options: argparse.Namespace, peer: compare.Peer, spark: str, jar: Path) -> str:
     """Runs Spark with the network, the JDK and the keys of the cluster's processes."""
     node = next(process for process in (Path("/proc", pid) for pid in peer.call("pids").split())
                 if b"io.troupe.node.Main" in (process / "cmdline").read_bytes())
     environment = dict(item.split("=", 1) for item in (node / "environ").read_text().split("\0") if item)
+    java = (node / "exe").readlink()
+    scratch = peer.mount.parent
+    subprocess.run([java.with_name("javac"), "-proc:none", "-cp", spark, "-d", scratch, JOB / "ParquetJob.java"], check=True)
+    subprocess.run([java.with_name("jar"), "cf", "job.jar", "ParquetJob.class"], cwd=scratch, check=True)
     return subprocess.run(
-        ["nsenter", f"--net={node}/ns/net", (node / "exe").readlink(), "-Xmx2g", "--enable-native-access=ALL-UNNAMED",
-         *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPENED), "-Dspark.ui.enabled=false",
-         "-Dspark.hadoop.fs.troupe.nodes=127.0.0.1", "-cp", classes, JOB / "ParquetJob.java",
+        ["nsenter", f"--net={node}/ns/net", java, "-Xmx2g", "--enable-native-access=ALL-UNNAMED",
+         *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPENED), "-cp", spark,
+         "org.apache.spark.deploy.SparkSubmit", "--jars", jar, "--conf", "spark.ui.enabled=false",
+         "--conf", "spark.hadoop.fs.troupe.impl=io.troupe.hadoop.TroupeFileSystem", "--class", "ParquetJob", "job.jar",
          str(options.rows), str(1 + options.rounds), f"file://{peer.mount}/mount", "troupe://bench/hadoop"],
-        cwd=peer.mount.parent, env=environment | {"SPARK_LOCAL_IP": "127.0.0.1"}, stdout=subprocess.PIPE, text=True,
+        cwd=scratch, env=environment | {"SPARK_LOCAL_IP": "127.0.0.1"}, stdout=subprocess.PIPE, text=True,
         check=True, timeout=LIMIT_SECONDS).stdout
 
 
 def measure(options: argparse.Namespace, scratch: Path) -> dict[str, list[float]]:
     """Returns the seconds of each step, on the mount and on troupe://."""
-    classes = class_path(scratch)
+    spark, jar = build(scratch)
     peer = compare.Peer("troupe-r3", CHECKOUT, scratch)
     print(peer.install())
     try:
         peer.call("start", peer.mount)
-        rows = [line.split()[1:] for line in run_job(options, peer, classes).splitlines() if line.startswith("nanos ")]
+        rows = [line.split()[1:] for line in run_job(options, peer, spark, jar).splitlines() if line.startswith("nanos ")]
     finally:
         peer.call("stop")
     return {step: [statistics.median(int(row[column]) / 1e9 for row in rows[2:] if row[0] == system) for system in "01"]

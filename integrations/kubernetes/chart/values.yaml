@@ -15,7 +15,7 @@ volumes: [kubernetes]
 reclaimPolicy: Delete
 
 servers:
-  # At least three. Each has the roles dir, mrc and osd.
+  # At least three. Each has the roles mrc and osd, and the first three also dir.
   count: 3
   # The class of the servers' disks, which should be local. Empty: the default class.
   storageClass: ""

@@ -70,7 +70,7 @@ start_control_plane() {
 serve_names() {
     mkdir -p "$work/names"
     daemon dnsmasq --keep-in-foreground --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ --hostsdir="$work/names" \
-        --listen-address "$machine" --bind-interfaces --user root --pid-file=
+        --listen-address="$machine" --bind-interfaces --user=root --pid-file=
     local server=$!
     while sleep 1; do
         kubectl get pods -l app.kubernetes.io/component=server -o go-template='{{range .items}}{{if .status.podIP}}{{.status.podIP}} {{.spec.hostname}}.{{.spec.subdomain}}.default.svc.cluster.local

@@ -105,21 +105,15 @@ spec:
             {{- include "troupe.env" . | nindent 12 }}
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: DOMAIN, value: {{ include "troupe.domain" . }}}
+            - {name: ROLES, value: "mrc,osd{{ if .Values.s3.enabled }},gateway{{ end }}"}
+          command: [sh, -c, {{ .Files.Get "files/run-server" | quote }}, run-server]
           args:
-            - node
-            - --data=/data/node
-            - --host=$(POD).{{ include "troupe.domain" . }}
-            {{- range splitList "," (include "troupe.nodes" .) }}
-            - --seed={{ . }}
-            {{- end }}
             {{- if .Values.s3.enabled }}
-            - --roles=dir,mrc,osd,gateway
             - --s3=0.0.0.0:9000
             {{- if .Values.s3.tlsSecret }}
             - -Dtroupe.s3.certificate=/s3/s3.pem
             {{- end }}
-            {{- else }}
-            - --roles=dir,mrc,osd
             {{- end }}
             - -Dtroupe.directory.replicas=3
             - -Dtroupe.node.zone=$(MACHINE)

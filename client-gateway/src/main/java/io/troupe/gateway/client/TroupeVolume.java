@@ -292,7 +292,8 @@ public final class TroupeVolume implements AutoCloseable {
     return inParent(
         path,
         parentAndName ->
-            new RecursiveDelete(fs).remove(parentAndName.directory(), parentAndName.name()));
+            new RecursiveDelete(fs, IdempotencyRecord.NONE)
+                .remove(parentAndName.directory(), parentAndName.name()));
   }
 
   /**

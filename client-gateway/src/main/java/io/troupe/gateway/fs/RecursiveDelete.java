@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -23,6 +24,7 @@ public final class RecursiveDelete {
   private static final int PAGE_ENTRIES = 128;
 
   private final InodeFileSystem fs;
+  private final IdempotencyRecord user;
 
   /** A directory on the current path, with its subdirectories that are still to be visited. */
   private record Level(long parent, Name name, long inode, Deque<DirectoryEntry> directories) {}
@@ -30,7 +32,9 @@ public final class RecursiveDelete {
   private final Deque<Level> stack = new ArrayDeque<>();
   private final CompletableFuture<Result<Done>> outcome = new CompletableFuture<>();
 
-  public RecursiveDelete(InodeFileSystem fs) {
+  /** Creates a deletion whose requests name the user of this record, if it has one. */
+  public RecursiveDelete(InodeFileSystem fs, IdempotencyRecord user) {
+    this.user = user;
     this.fs = fs;
   }
 
@@ -47,7 +51,10 @@ public final class RecursiveDelete {
                 stack.push(new Level(parent, name, a.inode(), new ArrayDeque<>()));
                 next();
               } else {
-                then(fs.unlink(parent, name), false, () -> outcome.complete(Result.ok(Done.DONE)));
+                then(
+                    user.during(() -> fs.unlink(parent, name)),
+                    false,
+                    () -> outcome.complete(Result.ok(Done.DONE)));
               }
             });
     return outcome;
@@ -103,7 +110,7 @@ public final class RecursiveDelete {
       if (e.attributes().isDirectory()) {
         level.directories().add(e);
       } else {
-        removed.add(fs.unlink(level.inode(), e.name()));
+        removed.add(user.during(() -> fs.unlink(level.inode(), e.name())));
       }
     }
     CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
@@ -123,7 +130,7 @@ public final class RecursiveDelete {
     stack.pop();
     boolean last = stack.isEmpty();
     then(
-        fs.removeDirectory(level.parent(), level.name()),
+        user.during(() -> fs.removeDirectory(level.parent(), level.name())),
         !last,
         last ? () -> outcome.complete(Result.ok(Done.DONE)) : this::next);
   }

@@ -29,6 +29,9 @@ final class FuseGetXattrHandler implements FuseOpcodeHandler {
           session.fs().describe(r.nodeId()),
           (request, text) ->
               FuseReplyWriter.xattr(request, text.getBytes(StandardCharsets.UTF_8), capacity));
+    } else if ((name.equals(XattrNames.ACTIVITY) || XattrNames.isRemount(name))
+        && r.nodeId() != session.fs().root()) {
+      r.fail(Errno.ENODATA); // a container that has only a subdirectory has no say in the mount
     } else if (name.equals(XattrNames.ACTIVITY)) {
       activity(r, capacity);
     } else if (name.equals(XattrNames.FLUSH)) {

@@ -5,10 +5,9 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import org.apache.hadoop.fs.FileAlreadyExistsException;
 import org.apache.hadoop.fs.ParentNotDirectoryException;
 import org.apache.hadoop.fs.Path;
@@ -20,13 +19,11 @@ import org.apache.hadoop.security.AccessControlException;
 final class HadoopErrors {
   private HadoopErrors() {}
 
+  /** Ignores interrupts, because an abandoned call would go on to open, delete or fill a buffer. */
   static <T> T await(Path path, CompletionStage<T> stage) throws IOException {
     try {
-      return stage.toCompletableFuture().get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException(path + ": interrupted");
-    } catch (ExecutionException e) {
+      return stage.toCompletableFuture().join();
+    } catch (CompletionException e) {
       throw e.getCause() instanceof FsException f
           ? of(path, f.errno(), String.valueOf(f.getMessage()))
           : new IOException(path.toString(), e.getCause());

@@ -6,7 +6,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletionStage;
 import org.apache.hadoop.fs.FSExceptionMessages;
 import org.apache.hadoop.fs.FSInputStream;
 import org.apache.hadoop.fs.FileSystem;
@@ -103,16 +102,9 @@ final class HadoopInputStream extends FSInputStream {
     if (length == 0) {
       return 0;
     }
-    // Not interruptible: the read would go on to fill the caller's array.
-    int read =
-        HadoopErrors.await(path, settled(file.read(ByteBuffer.wrap(to, at, length), offset)));
+    int read = HadoopErrors.await(path, file.read(ByteBuffer.wrap(to, at, length), offset));
     statistics.incrementBytesRead(read);
     return read == 0 ? -1 : read;
-  }
-
-  private static <T> CompletionStage<T> settled(CompletionStage<T> stage) {
-    stage.handle((_, _) -> true).toCompletableFuture().join();
-    return stage;
   }
 
   @Override

@@ -6,12 +6,24 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.succession.IdempotencyRecord;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.hadoop.fs.Path;
 
 /** Finds and makes the directories of a path. It follows no symbolic link. */
 record PathResolver(InodeFileSystem fs, Caller caller) {
+  /** Names the user of a change, for the checks of a restricted key and for the audit log. */
+  IdempotencyRecord user() {
+    return IdempotencyRecord.NONE.by(caller.uid());
+  }
+
+  <T> Result<T> change(Path path, Supplier<CompletionStage<Result<T>>> call) throws IOException {
+    return HadoopErrors.await(path, user().during(call));
+  }
+
   static Name nameOf(Path path) {
     return Name.of(path.getName());
   }
@@ -47,7 +59,7 @@ record PathResolver(InodeFileSystem fs, Caller caller) {
     if (found.isEmpty()) {
       long parent = makeDirectories(path.getParent(), mode | 0300, Errno.ENOTDIR);
       Result<Attributes> made =
-          HadoopErrors.await(path, fs.makeDirectory(parent, nameOf(path), mode, caller));
+          change(path, () -> fs.makeDirectory(parent, nameOf(path), mode, caller));
       found =
           Optional.of(
               HadoopErrors.failedWith(made, Errno.EEXIST)

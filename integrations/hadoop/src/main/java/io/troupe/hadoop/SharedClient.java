@@ -4,10 +4,12 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.fs.VolumeFileSystem;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.Path;
 
 /**
  * One client for all file systems of a JVM that have the same settings, because a client has
@@ -20,6 +22,8 @@ final class SharedClient implements AutoCloseable {
   private final Map<String, String> settings;
   private final TroupeClient client;
 
+  private final Map<String, VolumeFileSystem> volumes = new HashMap<>();
+
   /** Guarded by {@link #OPEN}. */
   private int users;
 
@@ -28,6 +32,11 @@ final class SharedClient implements AutoCloseable {
     Map<String, String> own = new HashMap<>();
     settings.forEach((key, value) -> own.put("troupe." + key, value));
     own.remove("troupe.nodes");
+    // Hadoop closes file systems only when the JVM exits, which the client must neither delay nor
+    // cause.
+    own.put("pekko.daemonic", "on");
+    own.put("pekko.jvm-exit-on-fatal-error", "off");
+    own.put("pekko.coordinated-shutdown.run-by-jvm-shutdown-hook", "off");
     client =
         TroupeClient.connect(
             settings.getOrDefault("nodes", "127.0.0.1"),
@@ -50,6 +59,18 @@ final class SharedClient implements AutoCloseable {
         throw new IOException("cannot connect to Troupe (fs.troupe.nodes): " + e.getMessage(), e);
       }
     }
+  }
+
+  /**
+   * Opens each volume once, because Hadoop never closes the file system of a {@code FileContext}.
+   */
+  synchronized VolumeFileSystem volume(String name, Path root) throws IOException {
+    VolumeFileSystem fs = volumes.get(name);
+    if (fs == null) {
+      fs = HadoopErrors.await(root, client.openFileSystem(name));
+      volumes.put(name, fs);
+    }
+    return fs;
   }
 
   TroupeClient client() {

@@ -79,8 +79,7 @@ public final class TroupeFileSystem extends FileSystem {
     workingDirectory = new Path(uri + "/");
     shared = SharedClient.acquire(conf);
     try {
-      fs =
-          HadoopErrors.await(workingDirectory, shared.client().openFileSystem(name.getAuthority()));
+      fs = shared.volume(name.getAuthority(), workingDirectory);
     } catch (IOException e) {
       shared.close();
       throw e;
@@ -104,6 +103,20 @@ public final class TroupeFileSystem extends FileSystem {
   @Override
   public @Nullable String getCanonicalServiceName() {
     return null;
+  }
+
+  /** Hadoop ignores the case of an authority, but volumes may differ only in that. */
+  @Override
+  protected void checkPath(Path path) {
+    super.checkPath(path);
+    String volume = path.toUri().getAuthority();
+    if (volume != null && !volume.equals(uri.getAuthority())) {
+      throw new IllegalArgumentException(
+          path
+              + " is not in volume "
+              + uri.getAuthority()
+              + "; set fs.troupe.impl.disable.cache to use both");
+    }
   }
 
   @Override
@@ -220,14 +233,16 @@ public final class TroupeFileSystem extends FileSystem {
     int mode = modeOf(Objects.requireNonNullElseGet(permission, FsPermission::getFileDefault));
     Name name = PathResolver.nameOf(path);
     Result<OpenedFile> created =
-        HadoopErrors.await(path, fs.create(directory, name, mode, paths.caller(), true, false));
+        paths.change(path, () -> fs.create(directory, name, mode, paths.caller(), true, false));
     if (overwrites && HadoopErrors.failedWith(created, Errno.EEXIST)) {
       HadoopErrors.call(
           path,
           AsyncResultCombinators.recover(
-              fs.unlink(directory, name), Errno.ENOENT, _ -> AsyncResultCombinators.done()));
+              paths.user().during(() -> fs.unlink(directory, name)),
+              Errno.ENOENT,
+              _ -> AsyncResultCombinators.done()));
       created =
-          HadoopErrors.await(path, fs.create(directory, name, mode, paths.caller(), true, false));
+          paths.change(path, () -> fs.create(directory, name, mode, paths.caller(), true, false));
     }
     return new FSDataOutputStream(
         new HadoopOutputStream(path, fs, HadoopErrors.value(path, created), false), statistics);
@@ -246,7 +261,7 @@ public final class TroupeFileSystem extends FileSystem {
           "%s has %d bytes, and cannot be truncated to %d"
               .formatted(path, found.sizeBytes(), sizeBytes));
     }
-    HadoopErrors.call(path, fs.truncate(found.inode(), sizeBytes));
+    HadoopErrors.value(path, paths.change(path, () -> fs.truncate(found.inode(), sizeBytes)));
     return true;
   }
 
@@ -310,14 +325,15 @@ public final class TroupeFileSystem extends FileSystem {
       return Result.failed(Errno.ENOENT);
     }
     Result<Done> result =
-        HadoopErrors.await(
+        paths.change(
             from,
-            fs.rename(
-                fromDirectory.get().inode(),
-                PathResolver.nameOf(from),
-                toDirectory.get().inode(),
-                PathResolver.nameOf(to),
-                mode));
+            () ->
+                fs.rename(
+                    fromDirectory.get().inode(),
+                    PathResolver.nameOf(from),
+                    toDirectory.get().inode(),
+                    PathResolver.nameOf(to),
+                    mode));
     return HadoopErrors.failedWith(result, Errno.EXDEV)
         ? Result.failed(Errno.EXDEV, "(a rename cannot enter or leave a directory with a quota)")
         : result;
@@ -333,13 +349,14 @@ public final class TroupeFileSystem extends FileSystem {
     long parent = paths.require(path.getParent()).inode();
     Name name = PathResolver.nameOf(path);
     Result<Done> result =
-        HadoopErrors.await(
+        paths.change(
             path,
-            isRecursive
-                ? new RecursiveDelete(fs).remove(parent, name)
-                : found.get().isDirectory()
-                    ? fs.removeDirectory(parent, name)
-                    : fs.unlink(parent, name));
+            () ->
+                isRecursive
+                    ? new RecursiveDelete(fs, paths.user()).remove(parent, name)
+                    : found.get().isDirectory()
+                        ? fs.removeDirectory(parent, name)
+                        : fs.unlink(parent, name));
     if (HadoopErrors.failedWith(result, Errno.ENOENT, Errno.ESTALE)) {
       return false;
     }
@@ -380,6 +397,7 @@ public final class TroupeFileSystem extends FileSystem {
     if (!found.isDirectory()) {
       return new FileStatus[] {statusOf(path, found)};
     }
+    HadoopErrors.call(path, fs.mayOpen(found.inode(), paths.caller().uid(), PermissionBits.READ));
     List<FileStatus> all = new ArrayList<>();
     DirectoryPage page = new DirectoryPage(List.of(), 0, false);
     while (!page.last()) {
@@ -413,7 +431,8 @@ public final class TroupeFileSystem extends FileSystem {
 
   private void change(Path file, AttributeChange change) throws IOException {
     Path path = makeQualified(file);
-    HadoopErrors.call(path, fs.setAttributes(paths.require(path).inode(), change));
+    long inode = paths.require(path).inode();
+    HadoopErrors.value(path, paths.change(path, () -> fs.setAttributes(inode, change)));
   }
 
   @Override
@@ -454,8 +473,7 @@ public final class TroupeFileSystem extends FileSystem {
   public void close() throws IOException {
     super.close();
     if (isOpen.getAndSet(false)) {
-      try (SharedClient _ = shared;
-          VolumeFileSystem _ = fs) {
+      try (SharedClient _ = shared) {
         HadoopErrors.call(workingDirectory, fs.sync());
       }
     }

@@ -107,6 +107,12 @@ final class TroupeFileSystemTest {
   }
 
   @Test
+  void refusesAVolumeThatDiffersOnlyInCase() {
+    assertThatThrownBy(() -> fs.delete(new Path("troupe://Home/test"), true))
+        .hasMessageContaining("is not in volume home");
+  }
+
+  @Test
   void aReaderKeepsTheFileThatIsOverwritten() throws IOException {
     try (InputStream in = fs.open(write("file", "old"))) {
       write("file", "newer");

@@ -7,10 +7,12 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.sharding.ReplicationGroupIdFactory;
+import io.troupe.sharding.directory.ReplicationGroupCatalogEntry;
 import io.troupe.sharding.group.GroupCatchUpStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -21,6 +23,17 @@ import java.util.stream.Collectors;
  * @param percent the approximate progress in the group that is furthest behind
  */
 public record NodeCatchUpStatus(long partitions, int percent) {
+  /** Whether a group still counts on the lost node that had this node's address before it. */
+  static boolean awaitsReplacement(ClusterView view, NodeId node) {
+    Optional<String> address = view.service(node).map(s -> s.record().address());
+    return ReplicationGroupCatalogEntry.active(view)
+        .flatMap(group -> group.record().members().stream())
+        .anyMatch(
+            member ->
+                !member.equals(node)
+                    && view.service(member).map(s -> s.record().address()).equals(address));
+  }
+
   /**
    * Computes the status, ignoring volumes that are being removed: their data is not needed, and
    * their other members may be gone.

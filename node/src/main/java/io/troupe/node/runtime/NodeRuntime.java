@@ -165,7 +165,7 @@ public final class NodeRuntime implements AutoCloseable {
                       () -> MrcRole.storedSnapshots(dirViewCache, store),
                       () -> osd.map(OsdRole::codingStatus).orElse(Map.of()),
                       osd.map(OsdRole::cacheCounters).orElseGet(CacheCounters::new),
-                      () -> isCaughtUp)));
+                      this::isReady)));
     }
     return this;
   }
@@ -177,6 +177,19 @@ public final class NodeRuntime implements AutoCloseable {
   /** Records that this node's replicas have become up to date since its start. */
   public void markCaughtUp() {
     isCaughtUp = true;
+  }
+
+  /** Whether this node does its share, so that another may be stopped. */
+  private boolean isReady() {
+    return isCaughtUp
+        && ClusterViewCache.get(system)
+            .refresh()
+            .handle(
+                (view, failure) ->
+                    failure == null && !NodeCatchUpStatus.awaitsReplacement(view, node()))
+            .toCompletableFuture()
+            .completeOnTimeout(false, SCRAPE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
   }
 
   /** Returns how far this node lags in its replicated groups. */

@@ -35,6 +35,12 @@ import picocli.CommandLine.ParentCommand;
         "Give a server pod the cluster's certificate authority (CA) from a Secret. The first pod creates the CA and the driver's key.",
     mixinStandardHelpOptions = true)
 final class CsiBootstrapCommand implements Callable<Integer> {
+  /**
+   * An entry of the key's Secret, and then a file beside the data directory: the cluster exists, so
+   * a server with an empty disk must not found another.
+   */
+  static final String FORMED = "formed";
+
   private static final String KEY_NAME = "kubernetes";
 
   @ParentCommand private CommonOptions.@Nullable Provider parent;
@@ -110,6 +116,9 @@ final class CsiBootstrapCommand implements Callable<Integer> {
         data, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     if (own.isEmpty()) {
       file.write(authority);
+    }
+    if (keys.read(FORMED).isPresent()) {
+      Files.writeString(data.resolveSibling(FORMED), "");
     }
     if (key.subject().isPresent()) {
       NodeKeyEnrolment.loadKeyRegistry(data, _ -> {}).recordIssued(key.subject().get());

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -64,6 +65,10 @@ final class CsiControllerCommand implements Callable<Integer> {
           troupe.await(troupe.client().createVolume(name, new StripingPolicy(1 << 20, 1)));
         }
         volumes.add(troupe.await(troupe.client().openVolume(name)));
+      }
+      if (keySecret != null) {
+        KubernetesSecret.inThisPod(keySecret)
+            .replace(CsiBootstrapCommand.FORMED, Optional.empty(), "true");
       }
       endpoint.serveUntilSignal(CsiServer.controller(socket, CsiEndpointOption.version(), volumes));
     }
