@@ -12,7 +12,6 @@ import java.util.Optional;
 final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private static final int CREATE_DELETE_VOLUME = 1;
   private static final int EXPAND_VOLUME = 9;
-  private static final int SINGLE_NODE_MULTI_WRITER = 13;
   private static final String VOLUME_PARAMETER = "volume";
 
   private final List<TroupeVolume> volumes;
@@ -25,9 +24,7 @@ final class ControllerService extends ControllerGrpc.ControllerImplBase {
   @Override
   public void controllerGetCapabilities(
       Csi.Empty request, StreamObserver<Csi.ServiceCapabilities> reply) {
-    CsiCalls.answer(
-        reply,
-        () -> CsiCalls.capabilities(CREATE_DELETE_VOLUME, EXPAND_VOLUME, SINGLE_NODE_MULTI_WRITER));
+    CsiCalls.answer(reply, () -> CsiCalls.capabilities(CREATE_DELETE_VOLUME, EXPAND_VOLUME));
   }
 
   private ClaimDirectory directoryOf(ClaimId id) {

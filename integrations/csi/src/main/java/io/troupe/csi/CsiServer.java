@@ -5,7 +5,8 @@ import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.unix.DomainSocketAddress;
 import io.troupe.gateway.client.TroupeVolume;
@@ -18,7 +19,8 @@ import java.util.List;
 
 /** Serves the controller's or the node's part of the driver on a Unix socket. */
 public final class CsiServer implements AutoCloseable {
-  private final EventLoopGroup events = new EpollEventLoopGroup(1);
+  private final EventLoopGroup events =
+      new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
   private final Server server;
 
   private CsiServer(Path socket, String version, BindableService service) throws IOException {

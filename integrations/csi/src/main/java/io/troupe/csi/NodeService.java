@@ -14,7 +14,6 @@ import java.nio.file.Path;
 final class NodeService extends NodeGrpc.NodeImplBase {
   private static final int GET_VOLUME_STATS = 2;
   private static final int VOLUME_CONDITION = 4;
-  private static final int SINGLE_NODE_MULTI_WRITER = 5;
 
   private final String nodeName;
   private final Path mounts;
@@ -28,9 +27,7 @@ final class NodeService extends NodeGrpc.NodeImplBase {
   @Override
   public void nodeGetCapabilities(
       Csi.Empty request, StreamObserver<Csi.ServiceCapabilities> reply) {
-    CsiCalls.answer(
-        reply,
-        () -> CsiCalls.capabilities(GET_VOLUME_STATS, VOLUME_CONDITION, SINGLE_NODE_MULTI_WRITER));
+    CsiCalls.answer(reply, () -> CsiCalls.capabilities(GET_VOLUME_STATS, VOLUME_CONDITION));
   }
 
   @Override

@@ -54,7 +54,7 @@ final class TroupeContract extends AbstractFSContract {
       var data = Files.createTempDirectory(Paths.get("target"), "node");
       var log = data.resolve("log");
       List<String> command =
-          (List.of(
+          List.of(
               System.getProperty("java.home") + "/bin/java",
               "-Xmx512m",
               "-XX:TieredStopAtLevel=1",
@@ -66,7 +66,7 @@ final class TroupeContract extends AbstractFSContract {
               "--host=127.0.0.1",
               "--port=0",
               "--data=" + data.resolve("data"),
-              "-Dtroupe.security=none"));
+              "-Dtroupe.security=none");
       Process node =
           new ProcessBuilder(command)
               .redirectErrorStream(true)

@@ -156,7 +156,7 @@ final class ConsoleTest {
       String url = open(console);
       await("summary", "1 online");
 
-      cluster.close();
+      cluster.stopAll();
       browser.get(url);
 
       await("safety", "Last known state");

@@ -74,8 +74,12 @@ final class OsdClusterFixture implements AutoCloseable {
         head, ConfigurationLoader.load(Optional.empty(), Map.of(), ConfigFactory.empty()));
   }
 
+  void stopAll() {
+    TroupeProcess.closeAll(running);
+  }
+
   @Override
   public void close() {
-    TroupeProcess.closeAll(running);
+    stopAll();
   }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class KeySecretsTest {
   private static final Duration LIFETIME = Duration.ofDays(90);
-  private static final Instant NOW = Instant.now();
+  private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
 
   private record MemorySecret(String name, Map<String, String> entries) implements SecretStore {
     @Override
