@@ -50,6 +50,7 @@ def run_job(options: argparse.Namespace, peer: compare.Peer, spark: str, jar: Pa
         ["nsenter", f"--net={node}/ns/net", java, "-Xmx2g", "--enable-native-access=ALL-UNNAMED",
          *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPENED), "-cp", spark,
          "org.apache.spark.deploy.SparkSubmit", "--jars", jar, "--conf", "spark.ui.enabled=false",
+         "--conf", "spark.log.level=ERROR",
          "--conf", "spark.hadoop.fs.troupe.impl=io.troupe.hadoop.TroupeFileSystem", "--class", "ParquetJob", "job.jar",
          str(options.rows), str(1 + options.rounds), f"file://{peer.mount}/mount", "troupe://bench/hadoop"],
         cwd=scratch, env=environment | {"SPARK_LOCAL_IP": "127.0.0.1"}, stdout=subprocess.PIPE, text=True,

@@ -10,7 +10,6 @@ public final class ParquetJob {
 
   public static void main(String[] args) {
     SparkSession spark = SparkSession.builder().master("local[*]").getOrCreate();
-    spark.sparkContext().setLogLevel("ERROR");
     Dataset<Row> table =
         spark
             .range(0, Long.parseLong(args[0]), 1, 8)
