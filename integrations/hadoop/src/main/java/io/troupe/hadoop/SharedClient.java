@@ -2,6 +2,7 @@ package io.troupe.hadoop;
 
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
@@ -65,12 +66,17 @@ final class SharedClient implements AutoCloseable {
    * Opens each volume once, because Hadoop never closes the file system of a {@code FileContext}.
    */
   synchronized VolumeFileSystem volume(String name, Path root) throws IOException {
-    VolumeFileSystem fs = volumes.get(name);
-    if (fs == null) {
-      fs = HadoopErrors.await(root, client.openFileSystem(name));
-      volumes.put(name, fs);
+    VolumeFileSystem cached = volumes.get(name);
+    if (cached != null) {
+      ClusterView view = HadoopErrors.await(root, client.clusterView());
+      if (view.volume(name).filter(v -> v.id().equals(cached.volume())).isPresent()) {
+        return cached;
+      }
+      volumes.remove(name).close(); // the volume was removed, and may have been made again
     }
-    return fs;
+    VolumeFileSystem opened = HadoopErrors.await(root, client.openFileSystem(name));
+    volumes.put(name, opened);
+    return opened;
   }
 
   TroupeClient client() {

@@ -27,7 +27,9 @@ public record NodeCatchUpStatus(long partitions, int percent) {
   static boolean awaitsReplacement(ClusterView view, NodeId node) {
     Optional<String> address = view.service(node).map(s -> s.record().address());
     return ReplicationGroupCatalogEntry.active(view)
-        .flatMap(group -> group.record().members().stream())
+        .map(group -> group.record().members())
+        .filter(members -> members.size() > 1) // an only copy cannot be rebuilt
+        .flatMap(List::stream)
         .anyMatch(
             member ->
                 !member.equals(node)

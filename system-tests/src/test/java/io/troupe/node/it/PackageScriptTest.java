@@ -21,7 +21,7 @@ final class PackageScriptTest {
         touch application.conf LICENSE README.md CHANGELOG.md troupe-node-1-all.jar
         touch bin/mount.troupe bin/umount.troupe bin/jlink
         echo "echo java.home = $PWD" >bin/troupe
-        echo 'shift 2; mkdir META-INF; touch "$@"' >bin/jar
+        echo 'shift 2; for f; do install -D /dev/null "$f"; done' >bin/jar
         echo 'exit 1' >bin/train
         chmod +x bin/*
         """);

@@ -67,11 +67,17 @@ final class CsiControllerCommand implements Callable<Integer> {
         volumes.add(troupe.await(troupe.client().openVolume(name)));
       }
       if (keySecret != null) {
-        KubernetesSecret.inThisPod(keySecret)
-            .replace(CsiBootstrapCommand.FORMED, Optional.empty(), "true");
+        markFormed(KubernetesSecret.inThisPod(keySecret));
       }
       endpoint.serveUntilSignal(CsiServer.controller(socket, CsiEndpointOption.version(), volumes));
     }
     return 0;
+  }
+
+  private static void markFormed(SecretStore secret) throws IOException, InterruptedException {
+    if (!secret.replace(CsiBootstrapCommand.FORMED, Optional.empty(), "true")
+        && secret.read(CsiBootstrapCommand.FORMED).isEmpty()) {
+      throw new IOException("the Secret " + secret.name() + " was changed meanwhile; try again");
+    }
   }
 }
