@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * Builds Maven projects that use Troupe's artifacts, with only the dependency and the program shown
@@ -25,6 +24,7 @@ final class DownstreamMavenProjects {
   /** The checkout. */
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
+  private static final Pattern MODULE = Pattern.compile("<module>([^<]+)</module>");
   private static final Pattern ARTIFACT =
       Pattern.compile("</parent>\\s*<artifactId>([^<]+)</artifactId>");
   static final String VERSION = System.getProperty("troupe.test.version", "");
@@ -59,13 +59,12 @@ final class DownstreamMavenProjects {
         "no jars of the modules: run mvn verify");
   }
 
-  /** Searches for the modules' POMs, so that moving a module needs no change here. */
   private static List<Path> modules() throws IOException {
-    try (Stream<Path> poms = Files.find(ROOT, 3, (p, a) -> p.endsWith("pom.xml"))) {
-      return poms.filter(
-              p -> !p.resolveSibling("").equals(ROOT) && !p.toString().contains("/target/"))
-          .toList();
-    }
+    return MODULE
+        .matcher(Files.readString(ROOT.resolve("pom.xml")))
+        .results()
+        .map(module -> ROOT.resolve(module.group(1)).resolve("pom.xml"))
+        .toList();
   }
 
   private void deploy(Path pom, String artifact) throws IOException {
