@@ -2,13 +2,14 @@ package io.troupe.hadoop;
 
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.ClusterView;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.Path;
 
@@ -23,7 +24,7 @@ final class SharedClient implements AutoCloseable {
   private final Map<String, String> settings;
   private final TroupeClient client;
 
-  private final Map<String, VolumeFileSystem> volumes = new HashMap<>();
+  private final Map<String, VolumeFileSystem> volumes = new ConcurrentHashMap<>();
 
   /** Guarded by {@link #OPEN}. */
   private int users;
@@ -65,18 +66,30 @@ final class SharedClient implements AutoCloseable {
   /**
    * Opens each volume once, because Hadoop never closes the file system of a {@code FileContext}.
    */
-  synchronized VolumeFileSystem volume(String name, Path root) throws IOException {
+  VolumeFileSystem volume(String name, Path root) throws IOException {
     VolumeFileSystem cached = volumes.get(name);
-    if (cached != null) {
-      ClusterView view = HadoopErrors.await(root, client.clusterView());
-      if (view.volume(name).filter(v -> v.id().equals(cached.volume())).isPresent()) {
-        return cached;
-      }
-      volumes.remove(name).close(); // the volume was removed, and may have been made again
+    if (cached != null && wasRemoved(name, cached) && volumes.remove(name, cached)) {
+      cached.close();
     }
-    VolumeFileSystem opened = HadoopErrors.await(root, client.openFileSystem(name));
-    volumes.put(name, opened);
-    return opened;
+    synchronized (this) {
+      VolumeFileSystem fs = volumes.get(name);
+      if (fs == null) {
+        fs = HadoopErrors.await(root, client.openFileSystem(name));
+        volumes.put(name, fs);
+      }
+      return fs;
+    }
+  }
+
+  /** An open volume needs no DIR, so it stays in use if the DIR does not answer soon. */
+  private boolean wasRemoved(String name, VolumeFileSystem fs) {
+    return client
+        .clusterView()
+        .thenApply(view -> view.volume(name).filter(v -> v.id().equals(fs.volume())).isEmpty())
+        .exceptionally(_ -> false)
+        .toCompletableFuture()
+        .completeOnTimeout(false, 2, TimeUnit.SECONDS)
+        .join();
   }
 
   TroupeClient client() {

@@ -3,9 +3,12 @@ package io.troupe.hadoop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.gateway.client.TroupeClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,6 +142,19 @@ final class TroupeFileSystemTest {
         .containsOnly(System.getProperty("user.name"));
     for (FileStatus status : listed) {
       assertThat(read(fs, status.getPath())).isEqualTo(status.getPath().getName());
+    }
+  }
+
+  @Test
+  void opensAVolumeThatWasRemovedAndCreatedAgain() throws IOException {
+    try (TroupeClient admin = TroupeClient.connect(conf.get("fs.troupe.nodes"))) {
+      for (int round = 0; round < 2; round++) {
+        admin.createVolume("again", new StripingPolicy(1 << 20, 1)).toCompletableFuture().join();
+        try (FileSystem again = FileSystem.newInstance(URI.create("troupe://again"), conf)) {
+          assertThat(again.createNewFile(new Path("/file"))).isTrue();
+        }
+        admin.removeVolume("again").toCompletableFuture().join();
+      }
     }
   }
 
