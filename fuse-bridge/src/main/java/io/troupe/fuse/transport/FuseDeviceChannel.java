@@ -15,9 +15,11 @@ public final class FuseDeviceChannel implements FuseChannel {
   // _IOR(229, 0, uint32_t)
   private static final long FUSE_DEV_IOC_CLONE = 0x8004e500L;
 
+  private static final int EPERM = 1;
   private static final int ENOENT = 2;
   private static final int EINTR = 4;
   private static final int EAGAIN = 11;
+  private static final int EACCES = 13;
   private static final int ENODEV = 19;
   private static final int ECONNABORTED = 103;
 
@@ -64,7 +66,9 @@ public final class FuseDeviceChannel implements FuseChannel {
               + DEVICE
               + switch (-fd) {
                 case ENOENT, ENODEV -> ": it is missing; load the kernel module with modprobe fuse";
-                case 1, 13 -> ": permission denied; in a container the device must be passed in";
+                case EPERM -> ": permission denied; in a container the device must be passed in";
+                case EACCES ->
+                    ": permission denied; as root, give it its usual mode with chmod 666 " + DEVICE;
                 default -> ": errno " + -fd;
               });
     }

@@ -110,7 +110,7 @@ public final class DoctorCommand implements Callable<Integer> {
     prerequisiteChecks.require(
         Files.isWritable(fuse),
         fuse + " can be opened",
-        "no permission: join its group, or run as root");
+        "no permission: as root, give it its usual mode with chmod 666 " + fuse);
     prerequisiteChecks.require(
         "root".equals(user) || onPath("fusermount3"),
         "mounting as " + user,
