@@ -69,7 +69,7 @@ final class ReplicaSetMaster {
   /** Each verification reads 16 MiB of every replica. */
   private static final Duration VERIFY_INTERVAL = Duration.ofSeconds(10);
 
-  private static final Duration COUNT_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration COUNT_INTERVAL = Duration.ofSeconds(5);
 
   /** Short, because clients are blocked meanwhile. */
   private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(3);
@@ -307,8 +307,8 @@ final class ReplicaSetMaster {
   }
 
   /**
-   * See {@link ReplicationGroupHandle.FileCounter}. Recounts after a minute, or after a millisecond
-   * per file if that is longer, to leave the disks to recovery.
+   * See {@link ReplicationGroupHandle.FileCounter}. Recounts after five seconds, or after a
+   * millisecond per file if that is longer, to leave the disks to recovery.
    */
   Optional<Long> files(boolean wanted) {
     long now = System.nanoTime();
