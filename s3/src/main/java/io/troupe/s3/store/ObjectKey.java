@@ -48,9 +48,8 @@ public record ObjectKey(String text, List<Name> directories, Optional<Name> file
 
   static boolean isValidPart(Name name) {
     return name.isValidEntry()
-        && UriEncoding.strictUtf8(name.bytes())
-            .filter(text -> !text.startsWith(UploadDirectory.PREFIX))
-            .isPresent();
+        && UriEncoding.strictUtf8(name.bytes()).isPresent()
+        && !UploadDirectory.isReserved(name);
   }
 
   public boolean isDirectory() {

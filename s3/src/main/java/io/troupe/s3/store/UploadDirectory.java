@@ -27,6 +27,11 @@ public record UploadDirectory(Bucket bucket) {
 
   private static final int PRIVATE_MODE = 0700;
 
+  /** Whether a name is reserved for these directories. */
+  public static boolean isReserved(Name name) {
+    return name.toString().startsWith(PREFIX);
+  }
+
   private UserVolume volume() {
     return bucket.volume();
   }

@@ -133,6 +133,22 @@ final class TrashAndTopTest {
   }
 
   @Test
+  void onlyEmptyCoversTheWorkingFilesOfS3Uploads() throws IOException {
+    sh(
+        """
+        mkdir -p bucket/.troupe-uploads-0/done bucket/.troupe-uploads-1/open; cd bucket
+        touch object .troupe-uploads-0/done/part.1 .troupe-uploads-1/open/part.1
+        rm -r object .troupe-uploads-0 .troupe-uploads-1/open/part.1
+        """);
+
+    assertThat(troupe("trash list home:/bucket")).contains("object").doesNotContain("uploads");
+    assertThat(troupe("trash list home:/bucket/.troupe-uploads-0")).contains("done/part.1");
+    assertThat(troupe("trash restore home:/bucket"))
+        .startsWith("restored 1 file and 0 directories");
+    assertThat(troupe("trash empty home:/bucket")).startsWith("purged 4 names");
+  }
+
+  @Test
   void emptiesOnlyBelowThePath() throws IOException {
     sh("mkdir -p keep drop; echo 1 > keep/f; ln keep/f drop/f; echo 2 > drop/g; rm -r drop keep");
 

@@ -10,6 +10,7 @@ import io.troupe.node.cli.connection.CliConnection;
 import io.troupe.node.cli.connection.ClusterAddressOptions;
 import io.troupe.node.cli.connection.CommonOptions;
 import io.troupe.node.runtime.ProcessUser;
+import io.troupe.s3.store.UploadDirectory;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -45,15 +46,23 @@ abstract class AbstractTrashCommand implements Callable<Integer> {
 
   abstract void run(VolumeAdmin volume, TreeArgument target);
 
+  /** Omits the working files of S3 uploads, which would otherwise count as the last removal. */
+  static TrashWalk walk(VolumeAdmin volume, TreeArgument target, boolean skipsLiveTarget) {
+    return new TrashWalk(
+        volume, target, user(target), skipsLiveTarget, UploadDirectory::isReserved);
+  }
+
+  static TrashWalk walkAll(VolumeAdmin volume, TreeArgument target) {
+    return new TrashWalk(volume, target, user(target), false, _ -> false);
+  }
+
   /**
    * The servers show what the key's users own. A path in a mount narrows that to the calling user,
    * because a mount's key often stands for all users of its machine.
    */
-  static TrashWalk walk(VolumeAdmin volume, TreeArgument target, boolean skipsLiveTarget) {
+  private static Optional<UserIdentity> user(TreeArgument target) {
     int uid = ProcessUser.current().uid();
-    Optional<UserIdentity> user =
-        target.mounted().map(_ -> new UserIdentity("caller", other -> other == uid, _ -> false));
-    return new TrashWalk(volume, target, user, skipsLiveTarget);
+    return target.mounted().map(_ -> new UserIdentity("caller", other -> other == uid, _ -> false));
   }
 
   /** Says why a walk may have found nothing. */

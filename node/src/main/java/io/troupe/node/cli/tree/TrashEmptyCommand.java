@@ -38,7 +38,7 @@ final class TrashEmptyCommand extends AbstractTrashCommand {
     Progress purged;
     try (ProgressBar bar = ProgressBar.start("purging", "file", json)) {
       purged = bar.progress();
-      walk(volume, target, false)
+      walkAll(volume, target)
           .run(
               problems,
               directory ->

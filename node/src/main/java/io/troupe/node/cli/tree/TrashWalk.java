@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -52,22 +53,26 @@ final class TrashWalk {
   private final TreeArgument target;
   private final Optional<UserIdentity> user;
   private final boolean skipsLiveTarget;
+  private final Predicate<Name> isOmitted;
 
   /**
    * Creates a walk that can be run several times.
    *
    * @param user if present, only this user's entries are found
    * @param skipsLiveTarget whether to leave out the directory that now has the target's path
+   * @param isOmitted the names to leave out below the target, with all that they contain
    */
   TrashWalk(
       VolumeAdmin volume,
       TreeArgument target,
       Optional<UserIdentity> user,
-      boolean skipsLiveTarget) {
+      boolean skipsLiveTarget,
+      Predicate<Name> isOmitted) {
     this.volume = volume;
     this.target = target;
     this.user = user;
     this.skipsLiveTarget = skipsLiveTarget;
+    this.isOmitted = isOmitted;
   }
 
   /** Whether a directory's entries are the target itself, in its versions. */
@@ -117,7 +122,11 @@ final class TrashWalk {
         Map<Boolean, List<TrashEntry>> isWanted =
             page.map(TrashPage::entries).orElse(List.of()).stream()
                 .collect(
-                    Collectors.partitioningBy(e -> only.isEmpty() || only.get().equals(e.name())));
+                    Collectors.partitioningBy(
+                        e ->
+                            only.isEmpty()
+                                ? !isOmitted.test(e.name())
+                                : only.get().equals(e.name())));
         visitor.skip(isWanted.getOrDefault(false, List.of()));
         visitor.visit(isWanted.getOrDefault(true, List.of())).stream()
             .filter(TrashEntry::isDirectory)
@@ -137,7 +146,7 @@ final class TrashWalk {
               entry);
       if (child.depth() < target.names().size()) {
         visit(child);
-      } else {
+      } else if (child.depth() == target.names().size() || !isOmitted.test(name)) {
         tasks.add(() -> visit(child));
       }
     }
