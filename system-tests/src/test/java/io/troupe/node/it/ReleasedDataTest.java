@@ -176,6 +176,22 @@ final class ReleasedDataTest {
   }
 
   @Test
+  void preservesTheTrash() throws Exception {
+    unpack("protocol-22/trash-and-s3", dir);
+
+    try (NodeRuntime node = start(dir, 0, List.of(), Map.of());
+        VolumeFileSystem files = await(node.client().openFileSystem("home"))) {
+      troupe(
+          "trash restore home:/ --since 3650d --node %s %s"
+              .formatted(node.address(), TroupeProcess.localNodes(dir)));
+
+      assertThat(VolumeTreeListing.of(files, FileId.ROOT_INODE))
+          .filteredOn(line -> !line.startsWith("./bucket"))
+          .isEqualTo(expectedListing("1ef71b5/tree.txt"));
+    }
+  }
+
+  @Test
   void preservesSnapshots() throws Exception {
     unpack("protocol-19/killed", dir);
 

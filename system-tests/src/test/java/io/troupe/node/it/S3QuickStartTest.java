@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -21,10 +22,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ChecksumMode;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.model.Tag;
 
 /** Tests {@code troupe up --s3} and {@code troupe s3 serve} as processes, beside a mount. */
 @RequiresMount
@@ -53,6 +58,37 @@ final class S3QuickStartTest {
   private static S3Client connect(TroupeProcess up) {
     return S3Clients.connect(
         S3Clients.endpointIn(up.output()), S3Clients.credentialsIn(up.output()));
+  }
+
+  @Test
+  void servesTheObjectsOfDataFormat6() throws Exception {
+    ReleasedDataTest.unpack("protocol-22/trash-and-s3", Files.createDirectory(dir.resolve("data")));
+
+    try (TroupeProcess up = up(0);
+        S3Client s3 = connect(up)) {
+      ResponseBytes<GetObjectResponse> small =
+          s3.getObjectAsBytes(
+              r -> r.bucket("bucket").key("a/small").checksumMode(ChecksumMode.ENABLED));
+      assertThat(small.asUtf8String()).isEqualTo("hello");
+      assertThat(small.response().eTag()).isEqualTo("\"5d41402abc4b2a76b9719d911017c592\"");
+      assertThat(small.response().checksumSHA256())
+          .isEqualTo("LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=");
+      assertThat(small.response().contentType()).isEqualTo("text/plain");
+      assertThat(small.response().metadata()).isEqualTo(Map.of("colour", "blue"));
+      assertThat(s3.getObjectTagging(r -> r.bucket("bucket").key("a/small")).tagSet())
+          .containsExactly(Tag.builder().key("kind").value("test").build());
+
+      ResponseBytes<GetObjectResponse> parts =
+          s3.getObjectAsBytes(r -> r.bucket("bucket").key("parts"));
+      assertThat(parts.asUtf8String().equals("x".repeat(9 << 20))).isTrue();
+      assertThat(parts.response().eTag()).isEqualTo("\"8c27296670c54bce6066b66d6735bf4b-2\"");
+
+      assertThat(
+              s3.listObjectsV2(r -> r.bucket("bucket").prefix("many/").startAfter("many/1098"))
+                  .contents())
+          .extracting(S3Object::key)
+          .containsExactly("many/1099", "many/1100");
+    }
   }
 
   private static byte[] contentOf(String key) {
