@@ -68,8 +68,13 @@ final class SharedClient implements AutoCloseable {
    */
   VolumeFileSystem volume(String name, Path root) throws IOException {
     VolumeFileSystem cached = volumes.get(name);
-    if (cached != null && wasRemoved(name, cached) && volumes.remove(name, cached)) {
-      cached.close();
+    if (cached != null) {
+      if (!wasRemoved(name, cached)) {
+        return cached;
+      }
+      if (volumes.remove(name, cached)) {
+        cached.close();
+      }
     }
     synchronized (this) {
       VolumeFileSystem fs = volumes.get(name);

@@ -48,8 +48,9 @@ public record ObjectKey(String text, List<Name> directories, Optional<Name> file
 
   static boolean isValidPart(Name name) {
     return name.isValidEntry()
-        && UriEncoding.strictUtf8(name.bytes()).isPresent()
-        && !UploadDirectory.isReserved(name);
+        && UriEncoding.strictUtf8(name.bytes())
+            .filter(text -> !text.startsWith(UploadDirectory.PREFIX))
+            .isPresent();
   }
 
   public boolean isDirectory() {
