@@ -107,10 +107,12 @@ public final class DoctorCommand implements Callable<Integer> {
     Path fuse = Path.of("/dev/fuse");
     prerequisiteChecks.require(
         Files.exists(fuse), fuse.toString(), "missing: load the kernel module fuse");
-    prerequisiteChecks.require(
-        Files.isWritable(fuse),
-        fuse + " can be opened",
-        "no permission: as root, give it its usual mode with chmod 666 " + fuse);
+    if (Files.exists(fuse)) {
+      prerequisiteChecks.require(
+          Files.isWritable(fuse),
+          fuse + " can be opened",
+          "no permission: give it its usual mode 666; in a container, pass the device in");
+    }
     prerequisiteChecks.require(
         "root".equals(user) || onPath("fusermount3"),
         "mounting as " + user,
