@@ -22,14 +22,16 @@ import java.util.stream.Stream;
 public record UploadDirectory(Bucket bucket) {
   static final String PREFIX = ".troupe-uploads";
 
+  private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "-[0-9]+");
+
   /** The time in milliseconds, and 128 random bits. */
   private static final Pattern ID = Pattern.compile("[0-9a-f]{48}");
 
   private static final int PRIVATE_MODE = 0700;
 
-  /** Whether a name is reserved for these directories. */
-  public static boolean isReserved(Name name) {
-    return name.toString().startsWith(PREFIX);
+  /** Whether a name is that of any user's directory. */
+  public static boolean matches(Name name) {
+    return NAME.matcher(name.toString()).matches();
   }
 
   private UserVolume volume() {

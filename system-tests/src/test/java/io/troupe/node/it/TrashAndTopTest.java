@@ -137,11 +137,13 @@ final class TrashAndTopTest {
     sh(
         """
         mkdir -p bucket/.troupe-uploads-0/done bucket/.troupe-uploads-1/open; cd bucket
-        touch object .troupe-uploads-0/done/part.1 .troupe-uploads-1/open/part.1
-        rm -r object .troupe-uploads-0 .troupe-uploads-1/open/part.1
+        touch .troupe-uploads.bak .troupe-uploads-0/done/part.1 .troupe-uploads-1/open/part.1
+        rm -r .troupe-uploads.bak .troupe-uploads-0 .troupe-uploads-1/open/part.1
         """);
 
-    assertThat(troupe("trash list home:/bucket")).contains("object").doesNotContain("uploads");
+    assertThat(troupe("trash list home:/bucket"))
+        .contains(".troupe-uploads.bak")
+        .doesNotContain("uploads-");
     assertThat(troupe("trash list home:/bucket/.troupe-uploads-0")).contains("done/part.1");
     assertThat(troupe("trash restore home:/bucket"))
         .startsWith("restored 1 file and 0 directories");

@@ -48,8 +48,7 @@ abstract class AbstractTrashCommand implements Callable<Integer> {
 
   /** Omits the working files of S3 uploads, which would otherwise count as the last removal. */
   static TrashWalk walk(VolumeAdmin volume, TreeArgument target, boolean skipsLiveTarget) {
-    return new TrashWalk(
-        volume, target, user(target), skipsLiveTarget, UploadDirectory::isReserved);
+    return new TrashWalk(volume, target, user(target), skipsLiveTarget, UploadDirectory::matches);
   }
 
   static TrashWalk walkAll(VolumeAdmin volume, TreeArgument target) {
