@@ -33,6 +33,10 @@ final class ReplicaScrubTask {
   private final ObjectScrubber reader;
   private final ScrubScheduler core;
   private long savedAt;
+  private int savedDamaged;
+
+  /** Whether the index was current during the last step. A follower's findings may be wrong. */
+  private boolean hadCurrentIndex;
 
   /**
    * Objects that are bad here while a possibly good replica is unreachable. They do not count as
@@ -56,12 +60,19 @@ final class ReplicaScrubTask {
         new ScrubScheduler(
             interval, disk.readNote(ScrubProgress.NAME).flatMap(ScrubProgress::decode), now);
     this.savedAt = now;
-    this.damaged = core.progress().damaged().size();
+    this.savedDamaged = core.progress().damaged().size();
+    this.hadCurrentIndex = copy.role().hasCurrentIndex();
+    publishDamaged();
   }
 
   /** Returns the number of objects that were unreadable at their last check. */
   int damaged() {
     return copy.role().hasCurrentIndex() ? damaged : 0;
+  }
+
+  private void publishDamaged() {
+    hadCurrentIndex &= copy.role().hasCurrentIndex();
+    damaged = hadCurrentIndex ? core.confirmedDamaged() : 0;
   }
 
   /**
@@ -77,7 +88,12 @@ final class ReplicaScrubTask {
       if (ended || copy.role().completeTo() == 0) { // the replica is still in backfill
         return ScrubScheduler.BUSY_PAUSE;
       }
+      if (!hadCurrentIndex && copy.role().hasCurrentIndex()) {
+        hadCurrentIndex = true;
+        core.recheckAll();
+      }
       if (!undecided.isEmpty()
+          && !core.hasUnconfirmed()
           && Math.abs(now - retriedAt) >= RETRY_INTERVAL_MILLIS / undecided.size()) {
         retriedAt = now;
         retry(undecided.removeFirst());
@@ -89,12 +105,7 @@ final class ReplicaScrubTask {
         case ScrubScheduler.ScrubAction.Pause(Duration time) -> {
           return time;
         }
-        case ScrubScheduler.ScrubAction.Recheck(byte[] object) -> {
-          boolean isStillDamaged = reader.isDamaged(object);
-          if (!ended) {
-            core.rechecked(isStillDamaged);
-          }
-        }
+        case ScrubScheduler.ScrubAction.Recheck(byte[] object) -> recheck(object);
         case ScrubScheduler.ScrubAction.Read(byte[] from) -> {
           ObjectScrubber.BatchResult batchResult = reader.read(from, BYTES_PER_STEP, key -> true);
           if (!ended) {
@@ -115,7 +126,20 @@ final class ReplicaScrubTask {
       }
       return ScrubScheduler.MAX_PAUSE;
     } finally {
+      publishDamaged();
       working.unlock();
+    }
+  }
+
+  /** An object whose recheck fails stays damaged, and does not hold up the others. */
+  private void recheck(byte[] object) throws IOException {
+    boolean isStillDamaged = true;
+    try {
+      isStillDamaged = reader.isDamaged(object);
+    } finally {
+      if (!ended) {
+        core.rechecked(isStillDamaged);
+      }
     }
   }
 
@@ -161,10 +185,10 @@ final class ReplicaScrubTask {
   private void saveProgressIfDue(long now) throws IOException {
     int found = core.progress().damaged().size();
     if (!ended
-        && (found != damaged
+        && (found != savedDamaged
             || core.progress().next().isEmpty()
             || Math.abs(now - savedAt) > SAVE_INTERVAL_MILLIS)) {
-      damaged = found;
+      savedDamaged = found;
       savedAt = now;
       disk.writeNote(ScrubProgress.NAME, core.progress().encode());
     }

@@ -27,6 +27,9 @@ final class ScrubScheduler {
   /** How often each damaged object is rechecked. */
   static final Duration RECHECK_INTERVAL = Duration.ofHours(1);
 
+  /** Keeps rechecks of 1 MiB each within the speed limit. */
+  private static final long RECHECK_PAUSE_MILLIS = (1000L << 20) / MAX_BYTES_PER_SECOND;
+
   /** A disk with more damaged objects has failed as a whole. */
   static final int MAX_DAMAGED = 1000;
 
@@ -46,6 +49,9 @@ final class ScrubScheduler {
   private long pausedUntil;
   private long recheckedAt;
 
+  /** The number of objects at the head of the damaged list that await a recheck. */
+  private int unconfirmed;
+
   /**
    * Resumes from the saved progress, if any.
    *
@@ -62,6 +68,19 @@ final class ScrubScheduler {
 
   ScrubProgress progress() {
     return progress;
+  }
+
+  /** Rechecks all damaged objects next, and does not count them until then. */
+  void recheckAll() {
+    unconfirmed = progress.damaged().size();
+  }
+
+  boolean hasUnconfirmed() {
+    return unconfirmed > 0;
+  }
+
+  int confirmedDamaged() {
+    return progress.damaged().size() - unconfirmed;
   }
 
   /**
@@ -82,8 +101,9 @@ final class ScrubScheduler {
       return new ScrubAction.Pause(Duration.ofMillis(pausedUntil - now));
     }
     if (!progress.damaged().isEmpty()
-        && now - recheckedAt >= recheckMillis / progress.damaged().size()) {
+        && (unconfirmed > 0 || now - recheckedAt >= recheckMillis / progress.damaged().size())) {
       recheckedAt = now;
+      pausedUntil = now + RECHECK_PAUSE_MILLIS;
       return new ScrubAction.Recheck(progress.damaged().getFirst());
     }
     if (progress.next().isEmpty()) {
@@ -153,6 +173,7 @@ final class ScrubScheduler {
   void rechecked(boolean isDamaged) {
     List<byte[]> left = new ArrayList<>(progress.damaged());
     byte[] object = left.removeFirst();
+    unconfirmed = Math.max(0, unconfirmed - 1);
     if (isDamaged) {
       left.add(object);
     }

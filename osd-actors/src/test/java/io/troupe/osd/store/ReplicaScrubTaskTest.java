@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Tests the scrub of an unreplicated store. */
@@ -83,6 +84,57 @@ class ReplicaScrubTaskTest {
     assertThat(next.damaged()).isEqualTo(1);
     write(store, 1, 3 * BLOCK);
     assertThat(damagedAfter(next, Duration.ofHours(2))).isZero();
+  }
+
+  /** Returns the scrub of a follower that has found the objects 1 and 2 damaged. */
+  private ReplicaScrubTask followerWithFindings(ObjectStore store, AtomicBoolean isMaster)
+      throws IOException {
+    ReplicaRepairContext.ReplicaRole role =
+        new ReplicaRepairContext.ReplicaRole() {
+          @Override
+          public long storedBytes() {
+            return 0;
+          }
+
+          @Override
+          public boolean hasCurrentIndex() {
+            return isMaster.get();
+          }
+        };
+    ReplicaScrubTask scrub =
+        new ReplicaScrubTask(
+            new ReplicaRepairContext(
+                SimObjectStore.OSD, records, disk, store.copy().space(), 16, role),
+            DAY,
+            now);
+    damage();
+    disk.open(disk.list().getFirst()).write(7 * BLOCK, ByteBuffer.wrap(new byte[] {9}));
+    assertThat(damagedAfter(scrub, Duration.ofMinutes(10))).isZero();
+    return scrub;
+  }
+
+  @Test
+  void aNewMasterCountsTheFindingsThatItCannotRecheck() throws IOException, ObjectStoreException {
+    AtomicBoolean isMaster = new AtomicBoolean();
+    ReplicaScrubTask scrub = followerWithFindings(filled(), isMaster);
+    disk.losePower();
+
+    isMaster.set(true);
+
+    assertThat(damagedAfter(scrub, Duration.ofMinutes(3))).isEqualTo(2);
+  }
+
+  @Test
+  void aNewMasterCountsOnlyTheFindingsThatItConfirms() throws IOException, ObjectStoreException {
+    ObjectStore store = filled();
+    AtomicBoolean isMaster = new AtomicBoolean();
+    ReplicaScrubTask scrub = followerWithFindings(store, isMaster);
+    write(store, 1, 3 * BLOCK);
+
+    isMaster.set(true);
+
+    assertThat(scrub.damaged()).isZero();
+    assertThat(damagedAfter(scrub, Duration.ofSeconds(1))).isEqualTo(1);
   }
 
   @Test
