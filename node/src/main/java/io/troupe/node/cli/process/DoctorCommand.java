@@ -106,7 +106,9 @@ public final class DoctorCommand implements Callable<Integer> {
         Runtime.version().feature() >= 25, "Java " + Runtime.version(), "needs 25 or newer");
     Path fuse = Path.of("/dev/fuse");
     prerequisiteChecks.require(
-        Files.exists(fuse), fuse.toString(), "missing: load the kernel module fuse");
+        Files.exists(fuse),
+        fuse.toString(),
+        "missing: load the kernel module fuse; in a container, pass the device in");
     if (Files.exists(fuse)) {
       prerequisiteChecks.require(
           Files.isWritable(fuse),
