@@ -18,18 +18,25 @@ public final class JvmCommandLine {
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow",
           "--enable-native-access=ALL-UNNAMED",
-          "-XX:+UseSerialGC",
           "-Djdk.reflect.useNativeAccessorOnly=true",
           "-XX:FreqInlineSize=50",
           "-XX:MaxTenuringThreshold=1",
           "-XX:+PerfDisableSharedMem",
-          "-XX:MetaspaceSize=128m",
+          "-XX:MetaspaceSize=128m");
+
+  private static final List<String> TRIMMED_HEAP =
+      List.of(
+          "-XX:+UseSerialGC",
           "-Xms96m",
           "-XX:MinHeapFreeRatio=10",
           "-XX:MaxHeapFreeRatio=20",
           "-XX:-ShrinkHeapInSteps",
           "-Dio.troupe.trim-heap=true",
           "-Xmx512m");
+
+  /** The heap of {@code troupe up}, which holds the caches of all roles. */
+  private static final List<String> SHARED_HEAP =
+      List.of("-XX:+UseParallelGC", "-XX:ParallelGCThreads=2", "-Xmx1024m");
 
   /** Disables the optimizing compiler and eager compilation, which pay off only after minutes. */
   private static final List<String> SHORT_LIVED =
@@ -69,6 +76,7 @@ public final class JvmCommandLine {
     List<String> words = new ArrayList<>();
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.addAll(JVM);
+    words.addAll(subcommand.equals("up") ? SHARED_HEAP : TRIMMED_HEAP);
     Optional<Path> jar = fatJar(classPath);
     Optional<Path> cache = jar.flatMap(j -> cacheFor(subcommand, j));
     if (cache.isPresent()) {
@@ -102,6 +110,7 @@ public final class JvmCommandLine {
         new ArrayList<>(
             List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString()));
     words.addAll(JVM);
+    words.addAll(TRIMMED_HEAP);
     words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
     return words;
   }

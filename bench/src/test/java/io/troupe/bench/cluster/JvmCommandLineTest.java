@@ -40,6 +40,14 @@ final class JvmCommandLineTest {
   }
 
   @Test
+  void selectsTheCollectorOfTheLauncher() {
+    assertThat(JvmCommandLine.build("up", "/bench.jar"))
+        .contains("-XX:+UseParallelGC")
+        .doesNotContain("-XX:+UseSerialGC");
+    assertThat(JvmCommandLine.build("node", "/bench.jar")).contains("-XX:+UseSerialGC");
+  }
+
+  @Test
   void givesMountsTheirOwnCache() throws IOException {
     String jar = file("troupe-node-1-all.jar", BUILT).toString();
     String stem = "troupe-node-1-all-jdk-" + System.getProperty("java.runtime.version");
