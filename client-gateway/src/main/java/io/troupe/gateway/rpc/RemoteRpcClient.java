@@ -27,6 +27,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -107,14 +108,14 @@ public final class RemoteRpcClient implements ClusterRpcClient {
       Function<ActorRef<Result<T>>, ClientRequestEnvelope> command,
       Duration limit,
       Errno noReplyErrno,
-      String target,
+      Supplier<String> target,
       List<NodeId> members) {
     CompletionStage<Result<T>> answer = ask(group, command, limit, members);
     return answer.exceptionally(
         e ->
             e instanceof FsException f
                 ? Result.failed(closed ? f.errno() : noReplyErrno, f.detail())
-                : Result.failed(noReplyErrno, target + " did not answer in time"));
+                : Result.failed(noReplyErrno, target.get() + " did not answer in time"));
   }
 
   @Override
@@ -129,7 +130,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             // A change also waits for its commit and for recalls.
             distanceTo(partition).extend(attemptTimeout, 2),
             Errno.EAGAIN,
-            "volume " + partition,
+            () -> "volume " + partition,
             partitionMembers(partition));
   }
 
@@ -146,7 +147,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             r -> new ClientRequestEnvelope.ToMember(node, partition, command.apply(r)),
             attemptTimeout,
             Errno.EAGAIN,
-            "MRC " + node,
+            () -> "MRC " + node,
             List.of(node));
   }
 
@@ -157,7 +158,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
         ClientRequestEnvelope.GetActivity::new,
         attemptTimeout,
         Errno.EAGAIN,
-        "node " + node,
+        () -> "node " + node,
         List.of(node));
   }
 
@@ -172,7 +173,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             r -> new ClientRequestEnvelope.ToFile(file, command.apply(r)),
             timeout,
             Errno.EAGAIN,
-            "file " + file,
+            () -> "file " + file,
             partitionMembers(file.partition()));
   }
 
@@ -198,7 +199,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             r -> new ClientRequestEnvelope.ToReplica(osd, file, command.apply(r)),
             limit,
             Errno.ETIMEDOUT,
-            "OSD " + osd,
+            () -> "OSD " + osd,
             osd.isSet() ? members(osd) : List.of(osd.node()));
     return answer.thenApply(
         result -> {
@@ -258,7 +259,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
         r -> new ClientRequestEnvelope.ToDirectory(command.apply(r)),
         slowTimeout,
         Errno.EIO,
-        "the DIR",
+        () -> "the DIR",
         List.of());
   }
 
@@ -283,7 +284,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
             r -> new ClientRequestEnvelope.Use(file, uid, rights, r, snapshot),
             attemptTimeout,
             Errno.EAGAIN,
-            "volume " + file.partition(),
+            () -> "volume " + file.partition(),
             partitionMembers(file.partition()));
   }
 
@@ -312,7 +313,7 @@ public final class RemoteRpcClient implements ClusterRpcClient {
                                       new DirServiceCommand.GetSites(r)),
                               timeout,
                               Errno.EIO,
-                              "the DIR",
+                              () -> "the DIR",
                               List.of())));
           return updated;
         });

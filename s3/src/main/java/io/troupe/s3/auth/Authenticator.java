@@ -10,8 +10,17 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** Finds the key that has signed a request. There is no anonymous access. */
-public record Authenticator(Function<String, Optional<AccessKey>> keys, InstantSource clock) {
+public final class Authenticator {
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(15);
+
+  private final Function<String, Optional<AccessKey>> keys;
+  private final InstantSource clock;
+  private final SigningKeys signingKeys = new SigningKeys();
+
+  public Authenticator(Function<String, Optional<AccessKey>> keys, InstantSource clock) {
+    this.keys = keys;
+    this.clock = clock;
+  }
 
   /** A request with a valid signature, whose body is still unread. */
   public record Authenticated(AccessKey key, RequestBody body) {}
@@ -59,7 +68,8 @@ public record Authenticator(Function<String, Optional<AccessKey>> keys, InstantS
   private Authenticated verify(
       S3Request request, SignatureV4 signature, String payloadHash, InputStream body) {
     AccessKey key = find(signature.keyId());
-    ChunkSigner signer = signature.verify(request, key.secret(), payloadHash);
+    ChunkSigner signer =
+        signature.verify(request, signingKeys.of(key, signature.scope()), payloadHash);
     Duration age = Duration.between(signature.time(), clock.instant());
     if (signature.expires().filter(limit -> age.compareTo(limit) > 0).isPresent()) {
       throw expired();

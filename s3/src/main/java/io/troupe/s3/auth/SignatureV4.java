@@ -1,7 +1,5 @@
 package io.troupe.s3.auth;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.troupe.s3.protocol.S3Error;
 import io.troupe.s3.protocol.S3Request;
 import io.troupe.s3.protocol.Timestamps;
@@ -26,12 +24,14 @@ import java.util.stream.Collectors;
  * URL.
  *
  * @param scope {@code DATE/REGION/s3/aws4_request}; any region is accepted
+ * @param timestamp the time as the signature covers it
  * @param expires empty for a signature in a header
  */
 record SignatureV4(
     String keyId,
     String scope,
     Instant time,
+    String timestamp,
     List<String> signedHeaders,
     String value,
     Optional<Duration> expires) {
@@ -81,8 +81,9 @@ record SignatureV4(
       S3Error error) {
     Instant time =
         timeOf(request).orElseThrow(() -> error.because("the request needs a valid X-Amz-Date"));
+    String timestamp = TIME.format(time);
     Matcher m = CREDENTIAL.matcher(credential);
-    if (!m.matches() || !TIME.format(time).startsWith(m.group(3))) {
+    if (!m.matches() || !timestamp.startsWith(m.group(3))) {
       throw error.because(
           "the credential must be KEY/DATE/REGION/s3/aws4_request, with the request's date");
     }
@@ -91,7 +92,7 @@ record SignatureV4(
     if (Set.copyOf(names).size() < names.size()) {
       throw error.because("SignedHeaders names a header twice");
     }
-    return new SignatureV4(m.group(1), m.group(2), time, names, value, expires);
+    return new SignatureV4(m.group(1), m.group(2), time, timestamp, names, value, expires);
   }
 
   private static Optional<Instant> timeOf(S3Request request) {
@@ -105,8 +106,8 @@ record SignatureV4(
     }
   }
 
-  /** Throws unless the secret has signed the request, and returns the signer of its chunks. */
-  ChunkSigner verify(S3Request request, String secret, String payloadHash) {
+  /** Throws unless the signing key has signed the request, and returns the signer of its chunks. */
+  ChunkSigner verify(S3Request request, byte[] key, String payloadHash) {
     for (String name : request.sentHeaders().keySet()) {
       boolean mustBeSigned =
           name.equals("host")
@@ -115,8 +116,7 @@ record SignatureV4(
         throw S3Error.ACCESS_DENIED.because("the header " + name + " is not signed");
       }
     }
-    byte[] key = Hmac.chain("HmacSHA256", ("AWS4" + secret).getBytes(UTF_8), scope.split("/", -1));
-    ChunkSigner signer = new ChunkSigner(key, TIME.format(time) + "\n" + scope, value);
+    ChunkSigner signer = new ChunkSigner(key, timestamp + "\n" + scope, value);
     // Most clients sign the canonical encoding of the path, and some the path as they send it.
     String canonicalPath = UriEncoding.encodePath(UriEncoding.decodePath(request.rawPath()));
     for (String path : List.of(canonicalPath, UriEncoding.toByteString(request.rawPath()))) {
@@ -139,10 +139,11 @@ record SignatureV4(
     StringBuilder headers = new StringBuilder();
     for (String name : signedHeaders) {
       String text = request.sentHeaders().getOrDefault(name, "");
+      boolean hasBlanks = text.indexOf(' ') >= 0 || text.indexOf('\t') >= 0;
       headers
           .append(name)
           .append(':')
-          .append(BLANKS.matcher(text).replaceAll(" ").trim())
+          .append(hasBlanks ? BLANKS.matcher(text).replaceAll(" ").trim() : text)
           .append('\n');
     }
     return String.join(

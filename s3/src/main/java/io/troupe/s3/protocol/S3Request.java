@@ -25,7 +25,7 @@ public record S3Request(
     boolean isVirtualHosted,
     String bucket,
     String key) {
-  private static final Pattern HEADER_NAME = Pattern.compile("[a-z0-9!#$%&'*+.^_`|~-]+");
+  private static final String NAME_SYMBOLS = "-!#$%&'*+.^_`|~";
   private static final Pattern PORT = Pattern.compile(":[0-9]*$");
   private static final Pattern NUMBER = Pattern.compile("[0-9]{1,18}");
 
@@ -93,7 +93,13 @@ public record S3Request(
         return false;
       }
     }
-    return HEADER_NAME.matcher(name).matches();
+    for (int i = 0; i < name.length(); i++) {
+      char c = name.charAt(i);
+      if ((c < 'a' || c > 'z') && (c < '0' || c > '9') && NAME_SYMBOLS.indexOf(c) < 0) {
+        return false;
+      }
+    }
+    return !name.isEmpty();
   }
 
   public Optional<String> header(String name) {

@@ -105,6 +105,9 @@ public final class UnsupportedFeatures {
     if (name.startsWith("if-")) {
       return evaluates(operation, name);
     }
+    if (!name.startsWith("x-amz-")) {
+      return !name.equals("content-range");
+    }
     if (name.startsWith(Conditions.COPY_SOURCE + "if-")) {
       return operation == Operation.COPY_OBJECT || operation == Operation.COPY_PART;
     }
@@ -119,7 +122,7 @@ public final class UnsupportedFeatures {
     Set<String> neutral = NEUTRAL_VALUES.get(name);
     return neutral != null
         ? neutral.contains(value)
-        : !name.equals("content-range") && HEADER_PREFIXES.stream().noneMatch(name::startsWith);
+        : HEADER_PREFIXES.stream().noneMatch(name::startsWith);
   }
 
   private static boolean evaluates(Operation operation, String condition) {

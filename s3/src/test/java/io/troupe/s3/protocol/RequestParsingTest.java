@@ -36,6 +36,7 @@ final class RequestParsingTest {
     assertFails(S3Error.INVALID_URI, () -> Requests.of("GET /b/%ff"));
     assertFails(S3Error.INVALID_ARGUMENT, () -> Requests.of("GET /b?prefix=a&prefix=b"));
     assertFails(S3Error.INVALID_ARGUMENT, () -> Requests.of("PUT /b/k?x-amz-meta-a=1%0Aetag%202"));
+    assertFails(S3Error.INVALID_ARGUMENT, () -> Requests.of("PUT /b/k?x-amz-meta-a%20b=1"));
   }
 
   @ParameterizedTest
