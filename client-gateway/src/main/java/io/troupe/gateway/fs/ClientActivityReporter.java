@@ -30,8 +30,8 @@ final class ClientActivityReporter {
   /** Counts a request that has started. */
   void count(GatewayRequest<?> request, CompletionStage<?> reply) {
     switch (request) {
-      case GatewayRequest.Control<?> _ -> {
-        return;
+      case GatewayRequest.Control<?> _, GatewayRequest.Fetch _ -> {
+        return; // the requests that a fetch makes are counted instead
       }
       case GatewayRequest.Read _, GatewayRequest.ReadStream _ -> {
         var unused = reply.thenAccept(this::countRead);

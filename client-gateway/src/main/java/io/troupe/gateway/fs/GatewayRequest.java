@@ -54,6 +54,9 @@ sealed interface GatewayRequest<T> {
 
   record Open(long inode) implements InodeRead<OpenedFile> {}
 
+  record Fetch(long directory, Name name, int uid, Name xattr, int maxBytes)
+      implements InodeRead<FetchedFile> {}
+
   record GetAllocatedBytes(Attributes file) implements InodeRead<Long> {}
 
   /** Changes names or attributes. A snapshot that is being taken holds it back. */

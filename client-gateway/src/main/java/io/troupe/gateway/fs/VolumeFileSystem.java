@@ -554,6 +554,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         : gateway.ask(new GatewayRequest.Open(inode));
   }
 
+  /**
+   * Looks up a regular file, opens it for a user to read, and gets one extended attribute. Fails
+   * with ENOENT if the name is no regular file, and with ESTALE if the directory or the file is
+   * removed, or the file is truncated, during the call.
+   *
+   * @param maxBytes a file of at most this size is also read and released
+   */
+  @InternalApi
+  public CompletionStage<Result<FetchedFile>> fetch(
+      long directory, Name name, int uid, Name xattr, int maxBytes) {
+    return gateway.ask(new GatewayRequest.Fetch(directory, name, uid, xattr, maxBytes));
+  }
+
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
     return gateway.ask(new GatewayRequest.Release(handle));

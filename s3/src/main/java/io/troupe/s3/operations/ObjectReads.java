@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /** GetObject, HeadObject and GetObjectAttributes. */
 record ObjectReads(S3Call call) {
@@ -30,7 +31,8 @@ record ObjectReads(S3Call call) {
 
   void get() throws IOException {
     ObjectReader reader = new ObjectReader(call.bucket());
-    try (OpenObject open = reader.open(call.request().key())) {
+    String key = call.request().key();
+    try (OpenObject open = wantsAll() ? reader.openWhole(key) : reader.open(key)) {
       Optional<Selection> selected = select(reader, open.object());
       if (selected.isEmpty()) {
         call.response().sendEmpty(304);
@@ -45,6 +47,15 @@ record ObjectReads(S3Call call) {
         call.response().write(bytes, true);
       }
     }
+  }
+
+  /** A request for a part, or one that may end with 304, reads only what it sends. */
+  private boolean wantsAll() {
+    S3Request request = call.request();
+    return request.header("range").isEmpty()
+        && request.parameter("partNumber").isEmpty()
+        && request.header("if-none-match").isEmpty()
+        && request.header("if-modified-since").isEmpty();
   }
 
   void head() throws IOException {
@@ -117,11 +128,13 @@ record ObjectReads(S3Call call) {
   }
 
   private Selection range(StoredObject object) {
-    List<String> validators =
-        List.of(object.metadata().quotedEtag(), Timestamps.forHeader(object.lastModified()));
+    Predicate<String> isCurrent =
+        validator ->
+            validator.equals(object.metadata().quotedEtag())
+                || validator.equals(Timestamps.forHeader(object.lastModified()));
     return call.request()
         .header("range")
-        .filter(_ -> call.request().header("if-range").map(validators::contains).orElse(true))
+        .filter(_ -> call.request().header("if-range").map(isCurrent::test).orElse(true))
         .flatMap(header -> ByteRange.parse(header, object.sizeBytes()))
         .map(range -> new Selection(range, true, Optional.empty()))
         .orElse(whole(object));

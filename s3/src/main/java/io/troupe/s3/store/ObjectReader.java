@@ -1,14 +1,14 @@
 package io.troupe.s3.store;
 
-import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.gateway.fs.FetchedFile;
+import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.s3.checksum.Checksum;
 import io.troupe.s3.protocol.S3Error;
 import io.troupe.s3.protocol.S3Exception;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Finds and opens the objects of a bucket. */
@@ -75,30 +75,47 @@ public record ObjectReader(Bucket bucket) {
                 ObjectMetadata.decode(UserVolume.valueUnless(xattr, withoutMetadata), found)));
   }
 
+  /** Opens an object, and reads none of it yet. */
   public OpenObject open(String key) {
-    return withInode(key, found -> open(key, found)).orElseThrow(ObjectReader::missing);
+    return open(key, 0);
   }
 
-  /** A file's metadata is set before its name, so it can be read before the file is open. */
-  private Optional<OpenObject> open(String key, Attributes found) {
-    if (found.isDirectory()) {
-      return describe(key, found, Errno.ENODATA)
-          .map(object -> new OpenObject(volume(), object, Optional.empty()));
+  /** Opens an object of which the caller will read everything; a small one is read at once. */
+  public OpenObject openWhole(String key) {
+    return open(key, BufferPool.OWN_BYTES);
+  }
+
+  private OpenObject open(String text, int maxBytes) {
+    ObjectKey key = ObjectKey.parse(text).orElseThrow(ObjectReader::missing);
+    if (key.isDirectory()) {
+      return OpenObject.of(volume(), stat(text).orElseThrow(ObjectReader::missing), new byte[0]);
     }
-    CompletableFuture<Result<byte[]>> asked =
-        volume().start(() -> volume().fs().getXattr(found.inode(), Xattrs.OBJECT));
-    Optional<OpenFile> file = volume().open(found.inode(), PermissionBits.READ);
-    Result<byte[]> xattr = asked.join();
-    if (file.isEmpty()
-        || (xattr instanceof Result.Failed<byte[]> f && f.errno() != Errno.ENODATA)) {
-      file.ifPresent(OpenFile::close);
-      UserVolume.valueUnless(xattr, Errno.ENOENT, Errno.ESTALE, Errno.ENODATA);
-      return Optional.empty();
+    for (int i = 0; i < UserVolume.MAX_ATTEMPTS; i++) {
+      Bucket.Ancestors ancestors = bucket.resolve(key.directories());
+      if (!ancestors.isComplete()) {
+        throw missing();
+      }
+      Result<FetchedFile> fetched =
+          volume().fetch(ancestors.deepest().inode(), key.file().orElseThrow(), maxBytes);
+      if (!UserVolume.failedWith(fetched, Errno.ESTALE)) {
+        return toObject(
+            text, UserVolume.valueUnless(fetched, Errno.ENOENT).orElseThrow(ObjectReader::missing));
+      }
+      bucket.requireExisting();
     }
-    Attributes opened = file.get().attributesAtOpen();
-    ObjectMetadata metadata =
-        ObjectMetadata.decode(UserVolume.valueUnless(xattr, Errno.ENODATA), opened);
-    return Optional.of(new OpenObject(volume(), new StoredObject(key, opened, metadata), file));
+    throw UserVolume.contended();
+  }
+
+  private OpenObject toObject(String key, FetchedFile file) {
+    StoredObject object =
+        new StoredObject(
+            key, file.attributes(), ObjectMetadata.decode(file.xattr(), file.attributes()));
+    return switch (file) {
+      case FetchedFile.Whole whole -> OpenObject.of(volume(), object, whole.content());
+      case FetchedFile.Open open ->
+          OpenObject.of(
+              object, new OpenFile(volume(), new OpenedFile(open.handle(), open.attributes())));
+    };
   }
 
   /** Returns the parts of an object from a multipart upload. */

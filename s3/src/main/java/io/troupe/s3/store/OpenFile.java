@@ -1,7 +1,6 @@
 package io.troupe.s3.store;
 
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.s3.protocol.ByteRange;
 import java.io.IOException;
@@ -25,10 +24,6 @@ final class OpenFile implements AutoCloseable {
 
   long inode() {
     return opened.attributes().inode();
-  }
-
-  Attributes attributesAtOpen() {
-    return opened.attributes();
   }
 
   RangeReader read(ByteRange range) {

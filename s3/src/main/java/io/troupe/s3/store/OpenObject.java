@@ -2,19 +2,30 @@ package io.troupe.s3.store;
 
 import io.troupe.s3.protocol.ByteRange;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** An object whose content stays readable when a PUT replaces it. */
 public final class OpenObject implements AutoCloseable {
-  private final UserVolume volume;
   private final StoredObject object;
+  private final Function<ByteRange, RangeReader> reader;
 
-  /** Empty for a directory. */
+  /** Empty if the content is in memory. */
   private final Optional<OpenFile> file;
 
-  OpenObject(UserVolume volume, StoredObject object, Optional<OpenFile> file) {
-    this.volume = volume;
+  private OpenObject(
+      StoredObject object, Function<ByteRange, RangeReader> reader, Optional<OpenFile> file) {
     this.object = object;
+    this.reader = reader;
     this.file = file;
+  }
+
+  static OpenObject of(StoredObject object, OpenFile file) {
+    return new OpenObject(object, file::read, Optional.of(file));
+  }
+
+  static OpenObject of(UserVolume volume, StoredObject object, byte[] content) {
+    return new OpenObject(
+        object, range -> RangeReader.of(volume, content, range), Optional.empty());
   }
 
   public StoredObject object() {
@@ -23,8 +34,7 @@ public final class OpenObject implements AutoCloseable {
 
   /** Reads a range within the object. Close the reader first. */
   public RangeReader read(ByteRange range) {
-    return file.map(f -> f.read(range))
-        .orElseGet(() -> new RangeReader(volume, 0, new ByteRange(0, 0)));
+    return reader.apply(range);
   }
 
   @Override

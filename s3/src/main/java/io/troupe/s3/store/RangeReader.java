@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,16 @@ public final class RangeReader extends InputStream {
     this.next = range.offset();
     this.end = range.offset() + range.length();
     this.own = new byte[(int) Math.min(range.length(), BufferPool.OWN_BYTES)];
+  }
+
+  /** Returns a reader for a range of content that is in memory. */
+  static RangeReader of(UserVolume volume, byte[] content, ByteRange range) {
+    int from = (int) range.offset();
+    byte[] bytes = Arrays.copyOfRange(content, from, from + (int) range.length());
+    RangeReader reader = new RangeReader(volume, 0, new ByteRange(0, 0));
+    reader.fetches.add(
+        new Fetch(bytes, bytes.length, CompletableFuture.completedFuture(Result.ok(bytes.length))));
+    return reader;
   }
 
   /** Whether {@link #nextBuffer} has returned all bytes. */

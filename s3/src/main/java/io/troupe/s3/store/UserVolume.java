@@ -11,6 +11,7 @@ import io.troupe.actors.fs.ExpectedInode;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.fs.FetchedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
 import io.troupe.gateway.succession.IdempotencyRecord;
@@ -214,6 +215,11 @@ public record UserVolume(
       file.ifPresent(OpenFile::close);
     }
     return valueUnless(allowed, Errno.ENOENT, Errno.ESTALE).flatMap(_ -> file);
+  }
+
+  /** See {@link VolumeFileSystem#fetch}. The extended attribute is the object's metadata. */
+  Result<FetchedFile> fetch(long directory, Name name, int maxBytes) {
+    return attempt(() -> fs.fetch(directory, name, key.uid(), Xattrs.OBJECT, maxBytes));
   }
 
   /** Creates a file that vanishes at its close unless it is linked; empty without the directory. */

@@ -355,6 +355,21 @@ final class S3GatewayTest {
     assertFails("InvalidAccessKeyId", bob::listBuckets);
   }
 
+  /** The gateway reads objects of up to 64 KiB while it opens them. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 64 << 10, (64 << 10) + 1})
+  void onlyAUserWithPermissionGetsAnObject(int size) throws IOException {
+    byte[] content = randomBytes(size);
+    http.putObject(r -> r.bucket(bucket).key("k"), RequestBody.fromBytes(content));
+    get(cluster.home.setAttributes(path("k"), AttributeChange.NONE.withMode(0600)));
+
+    assertThat(read(http, "k").asByteArray()).isEqualTo(content);
+    try (S3Client other =
+        S3Clients.connect(endpoint, createKey("other-" + size, "--user 2003:2003"))) {
+      assertFails("AccessDenied", () -> read(other, "k"));
+    }
+  }
+
   @Test
   void aCounterLosesNoUpdateThroughTwoGateways() {
     http.putObject(
