@@ -133,13 +133,19 @@ final class ReplicaScrubTask {
 
   /** An object whose recheck fails stays damaged, and does not hold up the others. */
   private void recheck(byte[] object) throws IOException {
-    boolean isStillDamaged = true;
     try {
-      isStillDamaged = reader.isDamaged(object);
-    } finally {
-      if (!ended) {
-        core.rechecked(isStillDamaged);
+      recordRecheck(reader.isDamaged(object));
+    } catch (IOException | StoreException e) {
+      if (ObjectStoreException.errnoOf(e) != Errno.EBUSY) { // a busy store is asked again
+        recordRecheck(true);
       }
+      throw e;
+    }
+  }
+
+  private void recordRecheck(boolean isDamaged) {
+    if (!ended) {
+      core.rechecked(isDamaged);
     }
   }
 

@@ -97,11 +97,12 @@ final class ScrubScheduler {
       pausedUntil = now;
       recheckedAt = now;
     }
+    pausedUntil = Math.min(pausedUntil, now + MAX_PAUSE.toMillis()); // if the clock was set back
     if (now < pausedUntil) {
       return new ScrubAction.Pause(Duration.ofMillis(pausedUntil - now));
     }
     if (!progress.damaged().isEmpty()
-        && (unconfirmed > 0 || now - recheckedAt >= recheckMillis / progress.damaged().size())) {
+        && (unconfirmed > 0 || now - recheckedAt >= recheckSpacingMillis())) {
       recheckedAt = now;
       pausedUntil = now + RECHECK_PAUSE_MILLIS;
       return new ScrubAction.Recheck(progress.damaged().getFirst());
@@ -124,6 +125,11 @@ final class ScrubScheduler {
     return isBusy && done >= time
         ? new ScrubAction.Pause(BUSY_PAUSE)
         : new ScrubAction.Read(progress.next().orElseThrow());
+  }
+
+  /** Leaves at least half of the time to the round. */
+  private long recheckSpacingMillis() {
+    return Math.max(2 * RECHECK_PAUSE_MILLIS, recheckMillis / progress.damaged().size());
   }
 
   private static ScrubAction pause(long millis) {

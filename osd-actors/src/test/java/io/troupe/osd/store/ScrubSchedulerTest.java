@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,39 @@ class ScrubSchedulerTest {
         .isBetween(DAY.toMillis() / 4, DAY.toMillis() / 2);
     simulatedScrub.runFor(DAY, false);
     assertThat(simulatedScrub.readAt.size()).isBetween(2 * OBJECTS - 2, 2 * OBJECTS);
+  }
+
+  private static ScrubScheduler withDamaged(Duration interval, int objects) {
+    List<byte[]> damaged = Collections.nCopies(objects, new byte[] {1});
+    return new ScrubScheduler(
+        interval,
+        Optional.of(new ScrubProgress(START, Optional.of(new byte[0]), 0, 0, damaged)),
+        START);
+  }
+
+  @Test
+  void manyRechecksLeaveTimeForTheRound() {
+    ScrubScheduler core = withDamaged(Duration.ofSeconds(10), ScrubScheduler.MAX_DAMAGED);
+    long now = START + 1_000;
+    assertThat(core.next(now, BYTES, false)).isInstanceOf(ScrubScheduler.ScrubAction.Recheck.class);
+    core.rechecked(true);
+
+    now += ((ScrubScheduler.ScrubAction.Pause) core.next(now, BYTES, false)).time().toMillis();
+
+    assertThat(core.next(now, BYTES, false)).isInstanceOf(ScrubScheduler.ScrubAction.Read.class);
+  }
+
+  @Test
+  void aClockThatIsSetBackDelaysRechecksOnlyBriefly() {
+    ScrubScheduler core = withDamaged(DAY, 2);
+    core.recheckAll();
+    core.next(START + Duration.ofHours(1).toMillis(), BYTES, false);
+    core.rechecked(true);
+
+    assertThat(core.next(START, BYTES, false))
+        .isEqualTo(new ScrubScheduler.ScrubAction.Pause(ScrubScheduler.MAX_PAUSE));
+    assertThat(core.next(START + ScrubScheduler.MAX_PAUSE.toMillis(), BYTES, false))
+        .isInstanceOf(ScrubScheduler.ScrubAction.Recheck.class);
   }
 
   @Test
