@@ -34,7 +34,7 @@ public final class JvmCommandLine {
           "-Dio.troupe.trim-heap=true",
           "-Xmx512m");
 
-  /** The heap of {@code troupe up}, which holds the caches of all roles. */
+  /** The heap of {@code troupe up} on a machine with 3 to 25 GiB of memory. */
   private static final List<String> SHARED_HEAP =
       List.of("-XX:+UseParallelGC", "-XX:ParallelGCThreads=2", "-Xmx1024m");
 

@@ -40,7 +40,7 @@ final class JvmCommandLineTest {
   }
 
   @Test
-  void selectsTheCollectorOfTheLauncher() {
+  void onlyUpHasTheParallelCollector() {
     assertThat(JvmCommandLine.build("up", "/bench.jar"))
         .contains("-XX:+UseParallelGC")
         .doesNotContain("-XX:+UseSerialGC");

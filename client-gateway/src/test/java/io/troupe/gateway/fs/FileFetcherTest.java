@@ -9,12 +9,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.io.RetryExecutor;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -28,7 +30,8 @@ final class FileFetcherTest {
   private static final byte[] CONTENT = {1, 2, 3};
   private static final byte[] VALUE = {4};
 
-  private Optional<Errno> xattrError = Optional.empty();
+  private CompletionStage<Result<byte[]>> xattr = AsyncResultCombinators.ok(VALUE);
+  private boolean isDenied;
 
   private final SimTimer sim = new SimTimer(1);
   private final FakeSingleFileCluster cluster =
@@ -36,12 +39,16 @@ final class FileFetcherTest {
         @Override
         public <T> CompletionStage<Result<T>> askVolume(
             PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-          return command.apply(nobody()) instanceof VolumeCommand.GetXattr
-              ? GatewayRequestHandler.typed(
-                  xattrError.isPresent()
-                      ? failed(xattrError.get())
-                      : AsyncResultCombinators.ok(VALUE))
-              : super.askVolume(partition, command);
+          return switch (command.apply(nobody())) {
+            case VolumeCommand.GetXattr _ -> GatewayRequestHandler.typed(xattr);
+            case VolumeCommand.Audit _ -> failed(Errno.EACCES);
+            default -> super.askVolume(partition, command);
+          };
+        }
+
+        @Override
+        public boolean has(VolumeId volume, VolumeFeature feature) {
+          return isDenied && feature == VolumeFeature.AUDIT;
         }
       };
   private final VolumeFileSystem fs =
@@ -87,7 +94,7 @@ final class FileFetcherTest {
 
   @Test
   void leavesALargerFileOpen() {
-    xattrError = Optional.of(Errno.ENODATA);
+    xattr = failed(Errno.ENODATA);
 
     FetchedFile.Open file = (FetchedFile.Open) fetch(CONTENT.length - 1).orThrow();
 
@@ -101,9 +108,31 @@ final class FileFetcherTest {
   @ParameterizedTest
   @CsvSource({"EACCES, EACCES", "ENOENT, ESTALE"})
   void failsIfTheExtendedAttributeIsUnavailable(Errno ofServer, Errno reported) {
-    xattrError = Optional.of(ofServer);
+    xattr = failed(ofServer);
 
     assertFetchFails(reported);
+  }
+
+  @Test
+  void failsIfTheOpenIsNotAllowed() {
+    isDenied = true;
+
+    assertFetchFails(Errno.EACCES);
+  }
+
+  @Test
+  void failsIfTheFileIsTruncatedBeforeTheRead() {
+    CompletableFuture<Result<byte[]>> held = new CompletableFuture<>();
+    xattr = held;
+    var fetched = fs.fetch(FileId.ROOT_INODE, Name.of("file"), 1, Name.of("user.a"), 3);
+    sim.run();
+    await(fs.truncateOpenFile(FakeSingleFileCluster.INODE, 1)).orThrow();
+
+    held.complete(Result.ok(VALUE));
+
+    assertThat(await(fetched))
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.ESTALE));
   }
 
   @Test

@@ -49,13 +49,12 @@ record ObjectReads(S3Call call) {
     }
   }
 
-  /** A request for a part, or one that may end with 304, reads only what it sends. */
+  /** A request for a part, or one with a condition, reads only what it sends. */
   private boolean wantsAll() {
     S3Request request = call.request();
     return request.header("range").isEmpty()
         && request.parameter("partNumber").isEmpty()
-        && request.header("if-none-match").isEmpty()
-        && request.header("if-modified-since").isEmpty();
+        && request.headers().keySet().stream().noneMatch(name -> name.startsWith("if-"));
   }
 
   void head() throws IOException {
