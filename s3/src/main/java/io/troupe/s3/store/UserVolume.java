@@ -217,7 +217,10 @@ public record UserVolume(
     return valueUnless(allowed, Errno.ENOENT, Errno.ESTALE).flatMap(_ -> file);
   }
 
-  /** See {@link VolumeFileSystem#fetch}. The extended attribute is the object's metadata. */
+  /**
+   * See {@link VolumeFileSystem#fetch}. An object's metadata is set before its name, so it can be
+   * read before the file is open.
+   */
   Result<FetchedFile> fetch(long directory, Name name, int maxBytes) {
     return attempt(() -> fs.fetch(directory, name, key.uid(), Xattrs.OBJECT, maxBytes));
   }
