@@ -9,7 +9,6 @@ import io.troupe.actors.access.PermissionBits;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.gateway.actor.GatewayMailbox;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -18,8 +17,7 @@ import java.util.concurrent.CompletionStage;
  * Runs the requests of one {@link VolumeFileSystem#fetch}, without a thread switch between them.
  * Confined to the gateway actor.
  */
-record FileFetcher(
-    VolumeGatewayActor.Handler handler, GatewayMailbox gateway, GatewayRequest.Fetch request) {
+record FileFetcher(VolumeGatewayActor.Handler handler, GatewayRequest.Fetch request) {
 
   CompletionStage<Result<FetchedFile>> start() {
     return then(
@@ -51,7 +49,7 @@ record FileFetcher(
                 .whenComplete(
                     (result, _) -> {
                       if (!(result instanceof Result.Ok<FetchedFile>(FetchedFile.Open _))) {
-                        gateway.run(() -> release(file));
+                        release(file);
                       }
                     }));
   }

@@ -110,7 +110,7 @@ record GatewayRequestHandler(
                   r -> new VolumeCommand.Describe(directory, r))
               .thenApply(found -> found.map(AttributesAndLayout::newFileRedundancy));
       case GatewayRequest.Open c -> router.readerOf(c.inode()).open(c.inode());
-      case GatewayRequest.Fetch c -> new FileFetcher(this, parts.gateway, c).start();
+      case GatewayRequest.Fetch c -> new FileFetcher(this, c).start();
       case GatewayRequest.GetAllocatedBytes c ->
           router.readerOf(c.file().inode()).allocatedBytes(c.file());
     };
