@@ -5,7 +5,6 @@ import io.aeron.ConcurrentPublication;
 import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.Publication;
-import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.Header;
@@ -25,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.agrona.CloseHelper;
 import org.agrona.DirectBuffer;
 import org.slf4j.Logger;
@@ -54,43 +54,12 @@ public final class ObjectStreamServer implements AutoCloseable {
     void onRequest(ObjectRequest request, MemorySegment payload, ObjectResponder responder);
   }
 
-  /** The Aeron client and its streams. Aeron closes them if this process pauses for too long. */
-  private record AeronResources(
-      SharedAeronClient client, Subscription ipc, Subscription udp, ExclusivePublication prototype)
-      implements AutoCloseable {
-    static AeronResources open(
-        String directory, String address, AeronResponseChannelUris responses) {
-      SharedAeronClient client = SharedAeronClient.of(directory);
-      try {
-        Aeron a = client.aeron();
-        return new AeronResources(
-            client,
-            a.addSubscription(ClientReplyChannel.IPC, REQUEST_STREAM),
-            a.addSubscription(ClientReplyChannel.udp(address), REQUEST_STREAM),
-            a.addExclusivePublication(responses.prototype(), REQUEST_STREAM));
-      } catch (RuntimeException e) {
-        client.close();
-        throw e;
-      }
-    }
-
-    boolean isClosed() {
-      return client.aeron().isClosed();
-    }
-
-    @Override
-    public void close() {
-      CloseHelper.quietCloseAll(ipc, udp, prototype, client);
-    }
-  }
-
   /** The running servers of this process by driver directory. Local clients call them directly. */
   private static final Map<String, ObjectStreamServer> LOCAL_SERVERS = new ConcurrentHashMap<>();
 
   private final ObjectStreamSettings settings;
   private final MediaDriverLauncher.EmbeddedDriver driver;
   private final StreamEndpoint endpoint;
-  private final AeronResponseChannelUris responses;
   private final PollerIdleStrategy idle;
   private final PollerWakeupRegistry.Key wakeup;
   private final ObjectStreamServerProtocol protocol;
@@ -120,7 +89,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final AtomicInteger peersWithWakeup = new AtomicInteger();
 
   /** Owned by the polling thread once it runs. */
-  private AeronResources aeronResources;
+  private ServerStreams streams;
 
   private long sweptNanos = System.nanoTime();
   private PollerIdleStrategy.Urgency urgency = PollerIdleStrategy.Urgency.NOTHING;
@@ -130,17 +99,19 @@ public final class ObjectStreamServer implements AutoCloseable {
       RequestHandler handler,
       MediaDriverLauncher.EmbeddedDriver driver,
       PollerIdleStrategy idle,
-      String address) {
+      Supplier<String> freePorts) {
     this.settings = settings;
     this.idle = idle;
     this.space = new SharedMemorySpace(settings.directory());
     this.remainders = new BufferPool(settings.memoryBytes());
     this.driver = driver;
-    this.responses = new AeronResponseChannelUris(UdpAddresses.otherFreePort(address));
-    this.aeronResources = AeronResources.open(driver.directory(), address, responses);
+    this.streams = ServerStreams.openOnFreePorts(driver.directory(), freePorts);
     this.endpoint =
         new StreamEndpoint(
-            UdpAddresses.hostId(), driver.directory(), address, responses.control().getPort());
+            UdpAddresses.hostId(),
+            driver.directory(),
+            streams.address(),
+            streams.responses().control().getPort());
     this.tlsTunnelAcceptor =
         new TlsTunnelAcceptor(settings, new AeronPublicationFactory(), this::fromNetwork);
     this.protocol =
@@ -175,11 +146,16 @@ public final class ObjectStreamServer implements AutoCloseable {
    */
   public static ObjectStreamServer start(
       ObjectStreamSettings settings, String host, RequestHandler handler) {
+    return start(settings, () -> UdpAddresses.freePort(host), handler);
+  }
+
+  static ObjectStreamServer start(
+      ObjectStreamSettings settings, Supplier<String> freePorts, RequestHandler handler) {
     PollerIdleStrategy idle = new PollerIdleStrategy();
     MediaDriverLauncher.EmbeddedDriver driver = MediaDriverLauncher.launch(settings, 1);
     try {
       ObjectStreamServer server =
-          new ObjectStreamServer(settings, handler, driver, idle, UdpAddresses.freePort(host));
+          new ObjectStreamServer(settings, handler, driver, idle, freePorts);
       server.poller.start();
       driver.deliverTo(server::pollOnCaller);
       LOCAL_SERVERS.put(driver.directory(), server);
@@ -225,7 +201,7 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   /** Closes the Aeron client, as Aeron does after this process has paused for ten seconds. */
   void closeAeronClient() {
-    aeronResources.client.aeron().close();
+    streams.client().aeron().close();
   }
 
   // ---- the polling thread
@@ -241,7 +217,7 @@ public final class ObjectStreamServer implements AutoCloseable {
         PollerIdleStrategy.Urgency next;
         polling.lock();
         try {
-          if (aeronResources.isClosed()) {
+          if (streams.isClosed()) {
             reopen();
           }
           work = pollOnce();
@@ -267,7 +243,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
     try {
       // Reopening waits for the driver, so it is left to the server's own thread.
-      if (!running.get() || aeronResources.isClosed()) {
+      if (!running.get() || streams.isClosed()) {
         return false;
       }
       long work = pollOnce();
@@ -297,19 +273,19 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   private void receiveRequests() {
-    aeronResources.ipc.poll(onIpcFragment, FRAGMENTS_PER_POLL);
+    streams.ipc().poll(onIpcFragment, FRAGMENTS_PER_POLL);
     if (isWindowUpdateDue) {
       isWindowUpdateDue = false;
       driver.updateWindows();
     }
-    if (aeronResources.udp.poll(tlsTunnelAcceptor, FRAGMENTS_PER_POLL) > 0) {
+    if (streams.udp().poll(tlsTunnelAcceptor, FRAGMENTS_PER_POLL) > 0) {
       // The senders are waiting for a flow control update.
       PollerWakeupRegistry.wake(PollerWakeupRegistry.Key.ofDriver(driver.directory()));
     }
   }
 
   private long pollOnce() {
-    AeronResources s = aeronResources;
+    ServerStreams s = streams;
     // The shard region and the shard only pass a request on, so this thread runs them itself.
     CallerRunsThread.runInlineIfPossible(receiveRequests);
     boolean urgent = tlsTunnelAcceptor.advanceHandshakes();
@@ -319,9 +295,9 @@ public final class ObjectStreamServer implements AutoCloseable {
       sweptNanos = System.nanoTime();
       protocol.sweep();
       remainders.trim();
-      fromHost.retain(session -> s.ipc.imageBySessionId(session) != null);
-      tlsTunnelAcceptor.retain(session -> s.udp.imageBySessionId(session) != null);
-      fromNetwork.retain(session -> s.udp.imageBySessionId(session) != null);
+      fromHost.retain(session -> s.ipc().imageBySessionId(session) != null);
+      tlsTunnelAcceptor.retain(session -> s.udp().imageBySessionId(session) != null);
+      fromNetwork.retain(session -> s.udp().imageBySessionId(session) != null);
     }
     urgency = urgency(urgent);
     return fromHost.takeTraffic() + fromNetwork.takeTraffic() + opened;
@@ -332,8 +308,8 @@ public final class ObjectStreamServer implements AutoCloseable {
     LOG.warn("event=streams-ended cause=the process was paused; reopening the streams");
     protocol.close();
     tlsTunnelAcceptor.retain(session -> false);
-    aeronResources.close();
-    aeronResources = AeronResources.open(driver.directory(), endpoint.udp(), responses);
+    streams.close();
+    streams = ServerStreams.open(driver.directory(), streams.address(), streams.responses());
     fromHost.retain(session -> false);
     fromNetwork.retain(session -> false);
   }
@@ -358,8 +334,7 @@ public final class ObjectStreamServer implements AutoCloseable {
 
     @Override
     public String source(OsdPerClientState.Origin origin) {
-      Image image =
-          origin.sameHost() ? null : aeronResources.udp.imageBySessionId(origin.session());
+      Image image = origin.sameHost() ? null : streams.udp().imageBySessionId(origin.session());
       return image == null ? ClientReplyChannel.IPC : image.sourceIdentity();
     }
 
@@ -373,11 +348,11 @@ public final class ObjectStreamServer implements AutoCloseable {
         String uri =
             TermLengths.publication(
                 channel.equals(ClientReplyChannel.RESPONSE)
-                    ? responses.replies(requests.correlationId(), stream)
+                    ? streams.responses().replies(requests.correlationId(), stream)
                     : channel,
                 term,
                 datagram);
-        Aeron aeron = aeronResources.client.aeron();
+        Aeron aeron = streams.client().aeron();
         long registrationId =
             origin.sameHost()
                 ? aeron.asyncAddPublication(uri, stream)
@@ -392,8 +367,7 @@ public final class ObjectStreamServer implements AutoCloseable {
 
     @Override
     public long position(OsdPerClientState.Origin origin) {
-      Image image =
-          origin.sameHost() ? null : aeronResources.udp.imageBySessionId(origin.session());
+      Image image = origin.sameHost() ? null : streams.udp().imageBySessionId(origin.session());
       return image == null ? 0 : image.position();
     }
 
@@ -413,8 +387,7 @@ public final class ObjectStreamServer implements AutoCloseable {
 
     private Image image(OsdPerClientState.Origin origin) {
       Image image =
-          (origin.sameHost() ? aeronResources.ipc : aeronResources.udp)
-              .imageBySessionId(origin.session());
+          (origin.sameHost() ? streams.ipc() : streams.udp()).imageBySessionId(origin.session());
       if (image == null) {
         throw new IllegalStateException("the client has closed its stream");
       }
@@ -443,7 +416,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     @Override
     public Optional<IpcFrameSender> pollIpc(long registrationId, int stream) {
       Optional<ConcurrentPublication> p =
-          pollAllocated(registrationId, aeronResources.client.aeron()::getPublication);
+          pollAllocated(registrationId, streams.client().aeron()::getPublication);
       if (p.isEmpty()) {
         return Optional.empty();
       }
@@ -471,7 +444,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     @Override
     public Optional<FragmentingDatagramSender> pollUdp(long registrationId) {
       Optional<ExclusivePublication> p =
-          pollAllocated(registrationId, aeronResources.client.aeron()::getExclusivePublication);
+          pollAllocated(registrationId, streams.client().aeron()::getExclusivePublication);
       if (p.isEmpty()) {
         return Optional.empty();
       }
@@ -482,8 +455,8 @@ public final class ObjectStreamServer implements AutoCloseable {
     @Override
     public void abandon(long registrationId) {
       requestImages.remove(registrationId);
-      if (!aeronResources.isClosed()) {
-        aeronResources.client.aeron().asyncRemovePublication(registrationId);
+      if (!streams.isClosed()) {
+        streams.client().aeron().asyncRemovePublication(registrationId);
       }
     }
   }
@@ -511,7 +484,7 @@ public final class ObjectStreamServer implements AutoCloseable {
         polling.unlock();
       }
     }
-    CloseHelper.closeAll(aeronResources, driver);
+    CloseHelper.closeAll(streams, driver);
   }
 
   private boolean awaitPollingLock() {

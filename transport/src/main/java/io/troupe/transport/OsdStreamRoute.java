@@ -48,13 +48,16 @@ record OsdStreamRoute(
   static OsdStreamRoute overUdp(
       StreamEndpoint osd, int termBytes, MediaDriverLauncher.EmbeddedDriver own) {
     InetSocketAddress osdAddress = UdpAddresses.resolve(osd.udp());
-    String localEndpoint = UdpAddresses.freePortTowards(osdAddress);
+    String localHost = UdpAddresses.localHostTowards(osdAddress);
     Optional<AeronResponseChannelUris> responses =
         osd.responsePort() == 0
             ? Optional.empty()
             : Optional.of(
                 new AeronResponseChannelUris(
                     new InetSocketAddress(osdAddress.getAddress(), osd.responsePort())));
+    // Only an older OSD must be told the port. Otherwise the kernel chooses it during the bind.
+    String localEndpoint =
+        responses.isPresent() ? localHost + ":0" : UdpAddresses.freePort(localHost);
     SharedAeronClient client = SharedAeronClient.of(own.directory());
     own.remotePeers.incrementAndGet();
     return new OsdStreamRoute(

@@ -48,37 +48,25 @@ final class UdpAddresses {
     return a instanceof Inet6Address ? "[" + a.getHostAddress() + "]" : a.getHostAddress();
   }
 
-  /** Returns an unused port on the local address that routes to the given peer. */
-  static String freePortTowards(InetSocketAddress other) {
+  /** Returns the local address that routes to the given peer. */
+  static String localHostTowards(InetSocketAddress other) {
     try (DatagramSocket s = new DatagramSocket()) {
       s.connect(other);
-      return freePort(s.getLocalAddress());
+      return text(s.getLocalAddress());
     } catch (IOException e) {
       throw new UncheckedIOException("no route to " + text(other), e);
     }
   }
 
-  /** An unused port on the same host as this address, which need not be bound yet. */
-  static InetSocketAddress otherFreePort(String hostPort) {
-    InetSocketAddress first = resolve(hostPort);
-    try (DatagramSocket _ = new DatagramSocket(first)) {
-      return resolve(freePort(first.getAddress()));
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot listen on " + hostPort, e);
-    }
-  }
-
+  /** Returns a port that was unused a moment ago. The caller's bind can still fail. */
   static String freePort(String host) {
     try {
-      return freePort(InetAddress.getByName(host));
+      InetAddress address = InetAddress.getByName(host);
+      try (DatagramSocket s = new DatagramSocket(0, address)) {
+        return text(address) + ":" + s.getLocalPort();
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot listen on " + host, e);
-    }
-  }
-
-  private static String freePort(InetAddress host) throws IOException {
-    try (DatagramSocket s = new DatagramSocket(new InetSocketAddress(host, 0))) {
-      return text(host) + ":" + s.getLocalPort();
     }
   }
 }
