@@ -22,6 +22,7 @@ import io.troupe.sharding.group.ReplicationGroupHost;
 import io.troupe.sharding.joining.ClusterIdentityStore;
 import io.troupe.sharding.joining.ClusterJoinSettings;
 import io.troupe.sharding.joining.ClusterMemberLifecycle;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.File;
 import java.nio.file.Path;
@@ -86,7 +87,8 @@ final class ClusterNodeFixture implements AutoCloseable {
       int number, Set<Role> roles, Path data, int port, String overrides, String... seeds)
       throws InterruptedException {
     id = new NodeId(new UUID(0, number));
-    system = join(number, roles, data, port, overrides, seeds);
+    // Tests restart nodes on their port, which another socket could take if it were ephemeral.
+    system = join(number, roles, data, port == 0 ? FreePortFinder.find() : port, overrides, seeds);
     boolean started = false;
     try {
       DirServiceRole directory = new DirServiceRole(system);

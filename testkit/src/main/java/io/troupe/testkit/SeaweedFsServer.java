@@ -3,16 +3,13 @@ package io.troupe.testkit;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A SeaweedFS process with an S3 server on loopback. */
 public final class SeaweedFsServer implements AutoCloseable {
@@ -49,7 +46,7 @@ public final class SeaweedFsServer implements AutoCloseable {
                 "-s3.port.iceberg=0",
                 "-s3.localSocket=s3.sock",
                 "-filer.localSocket=filer.sock"));
-    List<Integer> ports = freePorts(2 * SERVERS.size());
+    List<Integer> ports = Stream.generate(FreePortFinder::find).limit(2L * SERVERS.size()).toList();
     for (int i = 0; i < SERVERS.size(); i++) {
       command.add("-" + SERVERS.get(i) + ".port=" + ports.get(2 * i));
       command.add("-" + SERVERS.get(i) + ".port.grpc=" + ports.get(2 * i + 1));
@@ -62,23 +59,6 @@ public final class SeaweedFsServer implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(dir.resolve("weed.log").toFile())
             .start();
-  }
-
-  /** Returns ports below the ephemeral range, and below those of the system tests' nodes. */
-  private static List<Integer> freePorts(int count) {
-    return IntStream.range(ThreadLocalRandom.current().nextInt(12_000, 19_000), 20_000)
-        .filter(SeaweedFsServer::isFree)
-        .limit(count)
-        .boxed()
-        .toList();
-  }
-
-  private static boolean isFree(int port) {
-    try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      return true;
-    } catch (IOException e) {
-      return false;
-    }
   }
 
   /** Returns the port of the S3 server. */

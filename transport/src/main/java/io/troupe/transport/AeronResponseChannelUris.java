@@ -33,7 +33,7 @@ record AeronResponseChannelUris(InetSocketAddress control) {
     return publication() + CORRELATION + imageId + "|session-id=" + stream;
   }
 
-  /** A publication that sends nothing, and keeps the port bound while the OSD has no clients. */
+  /** A publication that sends nothing, and binds the port before the OSD has clients. */
   String prototype() {
     return publication() + CORRELATION + "prototype";
   }

@@ -144,6 +144,11 @@ final class BatchingUdpReceiver extends ReceiveChannelEndpoint {
   }
 
   @Override
+  public boolean shouldBeClosed() {
+    return !loop.keepsPortsBound() && super.shouldBeClosed();
+  }
+
+  @Override
   public void close() {
     super.close();
     loop.socketClosed(readiness);

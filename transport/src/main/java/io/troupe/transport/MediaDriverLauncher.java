@@ -102,6 +102,11 @@ final class MediaDriverLauncher {
       loop.deliverTo(poll);
     }
 
+    /** See {@link MediaDriverLoop#keepPortsBound}. */
+    void keepPortsBound() {
+      loop.keepPortsBound();
+    }
+
     long sendCalls() {
       return loop.sendCalls();
     }

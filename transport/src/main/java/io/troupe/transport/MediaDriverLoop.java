@@ -34,6 +34,8 @@ final class MediaDriverLoop implements AutoCloseable {
   private volatile BooleanSupplier subscriber = () -> false;
   private volatile boolean running = true;
 
+  private volatile boolean keepsPortsBound;
+
   /** Whether data has arrived that the subscriber may not have seen. */
   private volatile boolean unread;
 
@@ -62,6 +64,11 @@ final class MediaDriverLoop implements AutoCloseable {
    */
   void deliverTo(BooleanSupplier poll) {
     subscriber = poll;
+  }
+
+  /** From now on, the sockets that peers send to stay open even while they have no stream. */
+  void keepPortsBound() {
+    keepsPortsBound = true;
   }
 
   private void run() {
@@ -141,6 +148,10 @@ final class MediaDriverLoop implements AutoCloseable {
   void socketClosed(SocketReadiness readiness) {
     sockets.remove(readiness);
     idle.releaseClosedSockets();
+  }
+
+  boolean keepsPortsBound() {
+    return keepsPortsBound;
   }
 
   void received() {

@@ -105,7 +105,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     this.space = new SharedMemorySpace(settings.directory());
     this.remainders = new BufferPool(settings.memoryBytes());
     this.driver = driver;
-    this.streams = ServerStreams.openOnFreePorts(driver.directory(), freePorts);
+    this.streams = ServerStreams.openOnFreePorts(driver, freePorts);
     this.endpoint =
         new StreamEndpoint(
             UdpAddresses.hostId(),

@@ -8,10 +8,12 @@ import io.aeron.Subscription;
 import io.aeron.exceptions.RegistrationException;
 import java.util.function.Supplier;
 import org.agrona.CloseHelper;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The Aeron client of an {@link ObjectStreamServer}, and the streams that keep its two UDP ports
- * bound. Aeron closes them if this process pauses for too long.
+ * The Aeron client of an {@link ObjectStreamServer}, and its streams on two UDP ports. Aeron closes
+ * them if this process pauses for too long.
  *
  * @param address the address at which requests arrive
  */
@@ -23,23 +25,29 @@ record ServerStreams(
     Subscription udp,
     ExclusivePublication prototype)
     implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerStreams.class);
   private static final int BIND_ATTEMPTS = 10;
 
   /**
    * Tries new ports until the driver has bound two. A port that was just free can be held by
-   * another socket, or by a starting child process with a copy of the probe's descriptor.
+   * another socket, or by a starting child process with a copy of the probe's descriptor. The
+   * driver then keeps both until it stops, so that the streams can be reopened after a pause.
    */
-  static ServerStreams openOnFreePorts(String directory, Supplier<String> freePorts) {
+  static ServerStreams openOnFreePorts(
+      MediaDriverLauncher.EmbeddedDriver driver, Supplier<String> freePorts) {
     for (int attempt = 1; ; attempt++) {
       String address = freePorts.get();
       var responses = new AeronResponseChannelUris(UdpAddresses.resolve(freePorts.get()));
       try {
-        return open(directory, address, responses);
+        ServerStreams streams = open(driver.directory(), address, responses);
+        driver.keepPortsBound();
+        return streams;
       } catch (RegistrationException e) {
         // The driver reports the cause only as text, so every refusal is retried.
         if (attempt == BIND_ATTEMPTS) {
           throw e;
         }
+        LOG.info("event=listen-retried reason=\"{}\"", e.getMessage());
       }
     }
   }

@@ -107,6 +107,11 @@ final class UdpReplySender extends SendChannelEndpoint {
   }
 
   @Override
+  public boolean shouldBeClosed() {
+    return !loop.keepsPortsBound() && super.shouldBeClosed();
+  }
+
+  @Override
   public void close() {
     super.close();
     loop.socketClosed(readiness);

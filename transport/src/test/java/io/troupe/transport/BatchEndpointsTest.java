@@ -9,6 +9,7 @@ import io.aeron.driver.ThreadingMode;
 import io.aeron.driver.media.ReceiveChannelEndpoint;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
+import io.troupe.testkit.FreePortFinder;
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -47,7 +48,7 @@ final class BatchEndpointsTest {
               IntStream.range(0, 17).map(i -> MIB - i))
           .toArray();
 
-  private final String channel = ClientReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
+  private final String channel = ClientReplyChannel.udp("127.0.0.1:" + FreePortFinder.find());
   private final List<AutoCloseable> open = new ArrayList<>();
   private final AtomicInteger longestDatagram = new AtomicInteger();
   @TempDir private Path directory;

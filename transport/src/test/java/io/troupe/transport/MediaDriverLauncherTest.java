@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.aeron.Subscription;
 import io.aeron.driver.Configuration;
 import io.aeron.exceptions.ConfigurationException;
+import io.troupe.testkit.FreePortFinder;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -61,7 +62,7 @@ final class MediaDriverLauncherTest {
 
   @Test
   void closingSubscriptionFreesPort() {
-    String channel = ClientReplyChannel.udp(UdpAddresses.freePort("127.0.0.1"));
+    String channel = ClientReplyChannel.udp("127.0.0.1:" + FreePortFinder.find());
     try (MediaDriverLauncher.EmbeddedDriver driver =
             MediaDriverLauncher.launch(ObjectStreamSettingsFixture.of(""), 1);
         SharedAeronClient client = SharedAeronClient.of(driver.directory())) {

@@ -11,15 +11,22 @@ import io.troupe.actors.stream.ObjectExtent;
 import io.troupe.actors.stream.ObjectIoResult;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectTarget;
+import io.troupe.testkit.FreePortFinder;
+import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ServerStreamsTest {
   private static final String HOST = "127.0.0.1";
+  private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final ObjectStreamSettings SETTINGS = ObjectStreamSettingsFixture.of("");
 
   private final DatagramSocket other = new DatagramSocket(0, InetAddress.getByName(HOST));
@@ -71,8 +79,43 @@ final class ServerStreamsTest {
       StreamEndpoint remote = server.endpoint().withHostId("elsewhere");
 
       assertThat(client.transfer(remote, write, MemorySegment.ofArray(new byte[8])))
-          .succeedsWithin(20, TimeUnit.SECONDS)
+          .succeedsWithin(LIMIT)
           .isEqualTo(Result.ok(new ObjectIoResult.Transferred(8, 7)));
+    }
+  }
+
+  @Test
+  void driverKeepsThePortsWithoutStreamsUntilItStops() {
+    ServerStreams streams;
+    try (var driver = MediaDriverLauncher.launch(SETTINGS, 1)) {
+      streams = ServerStreams.openOnFreePorts(driver, () -> HOST + ":" + FreePortFinder.find());
+      Path log =
+          Path.of(
+              driver.directory(),
+              "publications",
+              streams.prototype().registrationId() + ".logbuffer");
+      assertThat(log).exists();
+
+      streams.close();
+      TestConditionPoller.holds(
+          "the driver has freed the streams", LIMIT, () -> !Files.exists(log));
+
+      assertThat(ports(streams)).noneMatch(ServerStreamsTest::isFree);
+      ServerStreams.open(driver.directory(), streams.address(), streams.responses()).close();
+    }
+    TestConditionPoller.holds(
+        "the ports are free", LIMIT, () -> ports(streams).allMatch(ServerStreamsTest::isFree));
+  }
+
+  private static Stream<InetSocketAddress> ports(ServerStreams streams) {
+    return Stream.of(UdpAddresses.resolve(streams.address()), streams.responses().control());
+  }
+
+  private static boolean isFree(InetSocketAddress address) {
+    try (var _ = new DatagramSocket(address)) {
+      return true;
+    } catch (SocketException e) {
+      return false;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.troupe.node.login;
 
 import io.troupe.actors.security.PemCodec;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -154,11 +155,8 @@ final class OpenLdapServerFixture implements AutoCloseable {
       add.destroyForcibly();
       throw new AssertionError("slapadd: " + Files.readString(log));
     }
-    try (ServerSocket one = free();
-        ServerSocket other = free()) {
-      plainPort = one.getLocalPort();
-      tlsPort = other.getLocalPort();
-    }
+    plainPort = FreePortFinder.find();
+    tlsPort = FreePortFinder.find();
     // With -d it stays in the foreground.
     process =
         start(

@@ -13,6 +13,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
+import io.troupe.testkit.FreePortFinder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -12,6 +12,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.io.InputStream;

@@ -4,6 +4,7 @@ import static io.troupe.node.it.NodeLaunchMode.OWN_PROCESS;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;

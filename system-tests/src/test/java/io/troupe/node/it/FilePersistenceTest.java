@@ -13,6 +13,7 @@ import io.troupe.mrc.file.FileState;
 import io.troupe.mrc.file.FileStateMapping;
 import io.troupe.mrc.namespace.PersistenceIds;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Path;

@@ -8,6 +8,7 @@ import io.troupe.node.runtime.ListenPortAvailabilityCheck;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.node.runtime.ShutdownBlocker;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.net.InetAddress;

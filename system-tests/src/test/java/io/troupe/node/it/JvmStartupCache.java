@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.TestPrerequisite;
 import java.io.IOException;
 import java.io.UncheckedIOException;

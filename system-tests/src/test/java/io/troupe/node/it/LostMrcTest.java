@@ -17,6 +17,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -11,6 +11,7 @@ import io.troupe.node.cli.TroupeCommand;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.ByteArrayOutputStream;

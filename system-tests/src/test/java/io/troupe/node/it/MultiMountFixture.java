@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,6 +12,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.testkit.DifferentialFileSystemFuzzer;
+import io.troupe.testkit.FreePortFinder;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

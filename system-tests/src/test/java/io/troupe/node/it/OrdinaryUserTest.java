@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.testkit.FreePortFinder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,6 +5,7 @@ import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -9,6 +9,7 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;

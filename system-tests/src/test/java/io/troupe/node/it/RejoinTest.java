@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.nio.file.Files;

@@ -20,6 +20,7 @@ import io.troupe.gateway.snapshot.SnapshotReader;
 import io.troupe.node.config.ConfigurationLoader;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;

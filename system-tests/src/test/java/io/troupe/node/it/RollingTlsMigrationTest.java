@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static io.troupe.node.it.NodeLaunchMode.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;

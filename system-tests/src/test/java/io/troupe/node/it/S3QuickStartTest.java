@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static io.troupe.node.it.S3Clients.randomBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestConditionPoller;
 import io.troupe.testkit.TestPrerequisite;

@@ -8,6 +8,7 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.ConfigurationLoader;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;

@@ -7,6 +7,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.security.TlsKeyFile;
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.IOException;
 import java.nio.file.Path;

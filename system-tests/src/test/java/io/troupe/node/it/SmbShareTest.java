@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestConditionPoller;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.fuse.takeover.MountProcessId;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.RequiresTestPrerequisite;
 import io.troupe.testkit.TestConditionPoller;
