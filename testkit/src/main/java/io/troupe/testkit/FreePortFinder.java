@@ -1,6 +1,7 @@
 package io.troupe.testkit;
 
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -9,8 +10,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Finds unused ports. They lie below Linux's ephemeral range, so no other socket takes one before
- * its server starts or while it restarts.
+ * Finds ports that are unused for TCP and UDP. They lie below Linux's ephemeral range, so the
+ * kernel assigns none to another socket before its server starts or while it restarts. Each JVM
+ * starts at a random port, to stay apart from parallel test runs.
  */
 public final class FreePortFinder {
   private static final int FIRST = 12_000;
@@ -30,9 +32,12 @@ public final class FreePortFinder {
     throw new IllegalStateException("no free port from " + FIRST);
   }
 
-  /** The probe does not listen, so a starting child process cannot block the port with a copy. */
+  /**
+   * The TCP probe does not listen, so a starting child process cannot block the port with a copy.
+   */
   private static boolean isFree(int port) {
-    try (Socket probe = new Socket(Proxy.NO_PROXY)) {
+    try (Socket probe = new Socket(Proxy.NO_PROXY);
+        var _ = new DatagramSocket(port, InetAddress.getLoopbackAddress())) {
       probe.setReuseAddress(true);
       probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       return true;

@@ -66,7 +66,10 @@ final class MediaDriverLoop implements AutoCloseable {
     subscriber = poll;
   }
 
-  /** From now on, the sockets that peers send to stay open even while they have no stream. */
+  /**
+   * From now on, all sockets that peers send to stay open even while they have no stream. Only for
+   * a server's driver: a client's has such a socket for each connection.
+   */
   void keepPortsBound() {
     keepsPortsBound = true;
   }

@@ -3,6 +3,8 @@ package io.troupe.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.aeron.Aeron;
+import io.aeron.Subscription;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -101,10 +103,41 @@ final class ServerStreamsTest {
           "the driver has freed the streams", LIMIT, () -> !Files.exists(log));
 
       assertThat(ports(streams)).noneMatch(ServerStreamsTest::isFree);
-      ServerStreams.open(driver.directory(), streams.address(), streams.responses()).close();
+      try (var reopened =
+          ServerStreams.open(driver.directory(), streams.address(), streams.responses())) {
+        assertClientConnectsInBothDirections(reopened);
+      }
     }
     TestConditionPoller.holds(
         "the ports are free", LIMIT, () -> ports(streams).allMatch(ServerStreamsTest::isFree));
+  }
+
+  private static void assertClientConnectsInBothDirections(ServerStreams server) {
+    int stream = ObjectStreamFrameHeader.FIRST_REPLY_STREAM;
+    StreamEndpoint osd =
+        new StreamEndpoint(
+            "elsewhere", "/nowhere", server.address(), server.responses().control().getPort());
+    try (var driver = MediaDriverLauncher.launch(SETTINGS, 1);
+        OsdStreamRoute route = OsdStreamRoute.overUdp(osd, TermLengths.LIGHT, driver)) {
+      Aeron client = route.client().aeron();
+      Subscription replies = client.addSubscription(route.subscription(stream), stream);
+      client.addExclusivePublication(
+          route.publication(replies.registrationId(), SETTINGS.datagram()),
+          ObjectStreamServer.REQUEST_STREAM);
+      TestConditionPoller.holds("the request stream connects", LIMIT, server.udp()::isConnected);
+
+      long image = server.udp().imageAtIndex(0).correlationId();
+      server
+          .client()
+          .aeron()
+          .addExclusivePublication(
+              TermLengths.publication(
+                  server.responses().replies(image, stream),
+                  TermLengths.LIGHT,
+                  SETTINGS.datagram()),
+              stream);
+      TestConditionPoller.holds("the reply stream connects", LIMIT, replies::isConnected);
+    }
   }
 
   private static Stream<InetSocketAddress> ports(ServerStreams streams) {
