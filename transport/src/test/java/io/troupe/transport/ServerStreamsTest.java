@@ -39,7 +39,7 @@ final class ServerStreamsTest {
   private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final ObjectStreamSettings SETTINGS = ObjectStreamSettingsFixture.of("");
 
-  private final DatagramSocket other = new DatagramSocket(0, InetAddress.getByName(HOST));
+  private final DatagramSocket other = new DatagramSocket(0, InetAddress.ofLiteral(HOST));
   private final String taken = HOST + ":" + other.getLocalPort();
 
   ServerStreamsTest() throws IOException {}
