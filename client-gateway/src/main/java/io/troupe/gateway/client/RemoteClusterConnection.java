@@ -238,7 +238,8 @@ final class RemoteClusterConnection implements AutoCloseable {
             ? TcpLivenessProbe.Outcome.OPENED
             : TcpLivenessProbe.probe(socket).toCompletableFuture().join();
     return switch (probed) {
-      case REFUSED -> new Diagnosis(none + "; is one running there?", false);
+      case REFUSED ->
+          new Diagnosis(none + "; start one there, or give the address of a running node", false);
       case NONE -> new Diagnosis(none + ": the host is unreachable", false);
       case OPENED -> diagnoseListener(none, address);
     };

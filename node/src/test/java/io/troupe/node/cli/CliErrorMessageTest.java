@@ -9,6 +9,7 @@ import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.node.runtime.DataDirectory;
+import io.troupe.testkit.FreePortFinder;
 import io.troupe.testkit.TestConditionPoller;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -107,6 +108,16 @@ final class CliErrorMessageTest {
         run("status", "--node", UNRESOLVABLE_HOST),
         UNRESOLVABLE_HOST + ":2551: the host name cannot be resolved");
     assertOneLineError(run("status", "--node", "::1"), "with an IPv6 address in brackets");
+  }
+
+  @Test
+  void namesTheRemedyIfNoNodeListens() {
+    String address = "127.0.0.1:" + FreePortFinder.find();
+
+    assertOneLineError(
+        run("status", "--node", address),
+        "no node answers at " + address,
+        "give the address of a running node");
   }
 
   @ParameterizedTest
