@@ -45,7 +45,10 @@ public final class JvmCommandLine {
 
   private static final List<String> LONG_LIVED =
       List.of(
-          "-Dio.troupe.defer-compiler=true", "-XX:+UseTransparentHugePages", "-Xlog:pagesize=off");
+          "-XX:Tier2InvokeNotifyFreqLog=8",
+          "-Dio.troupe.defer-compiler=true",
+          "-XX:+UseTransparentHugePages",
+          "-Xlog:pagesize=off");
 
   private static final List<String> CIPHER_COMPILATION =
       List.of(
@@ -81,10 +84,8 @@ public final class JvmCommandLine {
       if (List.of("node", "mount", "up").contains(subcommand)) {
         words.addAll(LONG_LIVED);
       }
-      if (subcommand.equals("node")) {
-        words.addAll(List.of("-XX:Tier0InvokeNotifyFreqLog=6", "-XX:Tier2InvokeNotifyFreqLog=6"));
-      } else if (List.of("mount", "up").contains(subcommand)) {
-        words.addAll(List.of("-XX:Tier0InvokeNotifyFreqLog=4", "-XX:Tier2InvokeNotifyFreqLog=8"));
+      if (List.of("mount", "up").contains(subcommand)) {
+        words.add("-XX:Tier0InvokeNotifyFreqLog=4");
       }
       words.addAll(
           List.of(
@@ -96,7 +97,7 @@ public final class JvmCommandLine {
               "-XX:Tier2ProfileDelayFactor=50",
               "-XX:Tier4InvocationThreshold=2000",
               "-XX:C1MaxInlineSize=10",
-              "-XX:TieredOldPercentage=50"));
+              "-XX:TieredOldPercentage=100"));
     }
     String usedClassPath = cache.isPresent() ? jar.orElseThrow().toString() : classPath;
     words.addAll(List.of("-cp", usedClassPath, "io.troupe.node.Main"));
