@@ -289,7 +289,8 @@ public final class BenchCluster implements AutoCloseable {
 
   private BenchNodeProcess node(NodePlan plan) {
     String name = plan.name();
-    List<String> arguments = JvmCommandLine.build("node", layout == Layout.FOR_FAULTS);
+    String subcommand = plan.roles().equals("osd") ? JvmCommandLine.OSD_NODE : "node";
+    List<String> arguments = JvmCommandLine.build(subcommand, layout == Layout.FOR_FAULTS);
     arguments.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size(), security()));
     arguments.addAll(
         switch (layout) {

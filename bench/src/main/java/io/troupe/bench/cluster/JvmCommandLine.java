@@ -13,6 +13,9 @@ import java.util.stream.Stream;
  * that {@code bin/troupe} uses.
  */
 public final class JvmCommandLine {
+  /** Stands for the subcommand {@code node} with the single role {@code osd}. */
+  static final String OSD_NODE = "node --roles osd";
+
   private static final List<String> JVM =
       List.of(
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
@@ -45,10 +48,7 @@ public final class JvmCommandLine {
 
   private static final List<String> LONG_LIVED =
       List.of(
-          "-XX:Tier2InvokeNotifyFreqLog=8",
-          "-Dio.troupe.defer-compiler=true",
-          "-XX:+UseTransparentHugePages",
-          "-Xlog:pagesize=off");
+          "-Dio.troupe.defer-compiler=true", "-XX:+UseTransparentHugePages", "-Xlog:pagesize=off");
 
   private static final List<String> CIPHER_COMPILATION =
       List.of(
@@ -81,12 +81,10 @@ public final class JvmCommandLine {
     Optional<Path> cache = jar.flatMap(j -> cacheFor(subcommand, j));
     if (cache.isPresent()) {
       words.addAll(CIPHER_COMPILATION);
-      if (List.of("node", "mount", "up").contains(subcommand)) {
+      if (List.of("node", OSD_NODE, "mount", "up").contains(subcommand)) {
         words.addAll(LONG_LIVED);
       }
-      if (List.of("mount", "up").contains(subcommand)) {
-        words.add("-XX:Tier0InvokeNotifyFreqLog=4");
-      }
+      words.addAll(compilerThresholds(subcommand));
       words.addAll(
           List.of(
               "-XX:AOTCache=" + cache.get(),
@@ -113,6 +111,16 @@ public final class JvmCommandLine {
     words.addAll(TRIMMED_HEAP);
     words.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
     return words;
+  }
+
+  private static List<String> compilerThresholds(String subcommand) {
+    return switch (subcommand) {
+      case OSD_NODE -> List.of("-XX:Tier0InvokeNotifyFreqLog=6", "-XX:Tier2InvokeNotifyFreqLog=6");
+      case "node" -> List.of("-XX:Tier2InvokeNotifyFreqLog=8");
+      case "mount", "up", "s3" ->
+          List.of("-XX:Tier0InvokeNotifyFreqLog=4", "-XX:Tier2InvokeNotifyFreqLog=8");
+      default -> List.of();
+    };
   }
 
   /** Returns the node's jar with dependencies; empty when running from class directories. */

@@ -436,6 +436,8 @@ final class LauncherTest {
     "256, 64, max, 0, bin/troupe status, -XX:+UseSerialGC -Xmx1024m",
     "256, 64, max, 12, bin/troupe node --roles osd, -XX:ActiveProcessorCount=10 -Xmx1920m",
     "16, 4, max, 12, bin/troupe node --roles osd, -Xmx383m -XX:MaxDirectMemorySize=383m",
+    "256, 64, max, 1, bin/troupe node --roles=OSD, -Xmx1920m",
+    "256, 64, max, 1, bin/troupe node --roles mrc --roles osd, -Xmx28672m",
     "256, 64, 1073741824, 0, bin/troupe mount, -XX:+UseSerialGC -Dio.troupe.scale-mib=256",
     "256, 64, max, 0, TROUPE_HEAP=512m bin/troupe node, -XX:+UseSerialGC -Xmx512m",
     "24, 2, max, 0, bin/troupe mount, -XX:MaxDirectMemorySize=1024m -Xms96m",
