@@ -233,6 +233,40 @@ class MountedOperationsTest {
         """);
   }
 
+  /** The test avoids stat and read until the end, because either would drop all pages. */
+  @ParameterizedTest
+  @ValueSource(ints = {1 << 20, 1_000_003})
+  void evictsThePagesBehindASequentialWriterUntilTheFileIsRead(int writeBytes) {
+    python(
+        """
+        import ctypes, mmap, os
+        MIB = 1 << 20; step = %d
+        f = os.open("stream%%d" %% step, os.O_RDWR | os.O_CREAT); os.ftruncate(f, 80 * MIB)
+        m = mmap.mmap(f, 80 * MIB); address = ctypes.addressof(ctypes.c_char.from_buffer(m))
+        def cached(first, end):
+            pages = ctypes.create_string_buffer((end - first) * MIB // mmap.PAGESIZE)
+            at, size = ctypes.c_void_p(address + first * MIB), ctypes.c_size_t((end - first) * MIB)
+            assert ctypes.CDLL(None).mincore(at, size, pages) == 0
+            return sum(page & 1 for page in pages.raw) / len(pages.raw)
+        data = bytearray(os.urandom(40 * MIB))
+        def stream(first, end):
+            for at in range(first * MIB, end * MIB, step):
+                os.pwrite(f, data[at:min(at + step, end * MIB)], at)
+        for mib in range(44, 80, 2): os.pwrite(f, data[:MIB], mib * MIB)
+        stream(0, 2)
+        m[5] = data[5] = data[5] ^ 1
+        stream(2, 20)
+        assert cached(0, 16) == 0, cached(0, 16)
+        assert cached(16, 20) > 0.99, cached(16, 20)
+        assert cached(44, 80) > 0.45, cached(44, 80)
+        assert m[5] == data[5], "the change through the mapping was lost"
+        stream(20, 40)
+        assert cached(16, 40) > 0.99, cached(16, 40)
+        assert m[:40 * MIB] == data and os.pread(f, 40 * MIB, 0) == data
+        """
+            .formatted(writeBytes));
+  }
+
   @Test
   void appendsAtTheEnd() {
     ShellCommandRunner.run(d, "echo one > log && echo two >> log && echo three >> log");

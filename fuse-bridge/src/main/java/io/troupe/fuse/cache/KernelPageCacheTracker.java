@@ -34,6 +34,12 @@ public final class KernelPageCacheTracker {
   /** Dropping gigabytes takes longer, but the delegation lease must not expire meanwhile. */
   private static final long MAX_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** Smaller files keep their pages, and a stream rarely waits for an eviction. */
+  private static final long MIN_EVICTED_BYTES = 16 << 20;
+
+  /** An eviction ends at a multiple of this, before any folio that the current write has locked. */
+  private static final long MAX_FOLIO_BYTES = 2 << 20;
+
   private static final class OpenFile {
     int handles;
     int reads;
@@ -42,6 +48,12 @@ public final class KernelPageCacheTracker {
 
     /** The kernel has no pages from this offset on, once the pending drops are done. */
     long uncachedFrom;
+
+    /** The range of the latest consecutive writes, without its evicted part. */
+    long writtenFrom;
+
+    long writtenEnd;
+    boolean wasRead;
 
     CompletableFuture<Void> filled = CompletableFuture.completedFuture(null);
     Optional<CompletableFuture<Void>> awaited = Optional.empty();
@@ -144,6 +156,7 @@ public final class KernelPageCacheTracker {
     synchronized (this) {
       file = files.getOrDefault(inode, new OpenFile());
       file.markCached();
+      file.wasRead |= reads > 0;
       file.reads += reads;
       file.writes += writes;
       awaited = file.awaited.filter(dropped -> !dropped.isDone());
@@ -162,6 +175,46 @@ public final class KernelPageCacheTracker {
                 file.writes -= writes;
               }
             });
+  }
+
+  /**
+   * Runs a write(2) like {@link #trackWrite}, and evicts the pages behind a sequential writer until
+   * the file is read. The next stat(2) or read(2) would drop them anyway, because the mtime has
+   * changed.
+   *
+   * <p>The result waits for the eviction, because the reply releases the inode's lock. A later
+   * eviction could remove a page that the next write has just changed, and a page fault could then
+   * cache the old data again.
+   */
+  public <T> CompletionStage<T> trackWriteAndEvict(
+      long inode, long offset, int length, Supplier<CompletionStage<T>> write) {
+    return trackWrite(
+        inode,
+        () -> {
+          Optional<CompletionStage<Void>> eviction = evictBehind(inode, offset, length);
+          return eviction.isEmpty()
+              ? write.get()
+              : write.get().thenCombine(eviction.get(), (result, none) -> result);
+        });
+  }
+
+  private Optional<CompletionStage<Void>> evictBehind(long inode, long offset, int length) {
+    long from;
+    long end = offset - offset % MAX_FOLIO_BYTES;
+    synchronized (this) {
+      OpenFile file = files.get(inode);
+      if (file == null || file.wasRead) {
+        return Optional.empty();
+      }
+      from = offset == file.writtenEnd ? file.writtenFrom : offset;
+      file.writtenEnd = offset + length;
+      if (end - from < MIN_EVICTED_BYTES) {
+        file.writtenFrom = from;
+        return Optional.empty();
+      }
+      file.writtenFrom = end;
+    }
+    return Optional.of(drops.evict(inode, from, end - from));
   }
 
   /**

@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.fuse.cache.KernelPageCacheTracker;
 import io.troupe.fuse.protocol.FuseWriteRequest;
 import io.troupe.fuse.transport.FuseRequest;
 import io.troupe.gateway.fs.WriteMode;
@@ -45,8 +46,21 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
     boolean isDirect =
         FuseWriteRequest.bypassesCache(m, r.body()) && session.handles().isDirect(handle);
     r.replyWhenDone(
-        isDirect ? direct.run(r, write) : session.kernel().pages().trackWrite(inode, write),
+        isDirect ? direct.run(r, write) : throughPageCache(r, write),
         (request, at) -> reply(request, at, isDirect, clearsSetGid));
+  }
+
+  private <T> CompletionStage<T> throughPageCache(
+      FuseRequest r, Supplier<CompletionStage<T>> write) {
+    MemorySegment m = r.memory();
+    KernelPageCacheTracker pages = session.kernel().pages();
+    if (!session.cachePolicy().dropChangedPages()
+        || FuseWriteRequest.bypassesCache(m, r.body())
+        || FuseWriteRequest.isWriteBack(m, r.body())) {
+      return pages.trackWrite(r.nodeId(), write);
+    }
+    long offset = FuseWriteRequest.offset(m, r.body());
+    return pages.trackWriteAndEvict(r.nodeId(), offset, FuseWriteRequest.size(m, r.body()), write);
   }
 
   /** Yields the offset at which the data was written. */

@@ -25,9 +25,14 @@ public final class FuseInvalidateInodeNotification {
    * flight.
    */
   public static void write(MemorySegment s, long at, long inode, long offset) {
+    writeRange(s, at, inode, offset, 0);
+  }
+
+  /** Encodes an invalidation of the pages that overlap a range. A length of 0 means no limit. */
+  public static void writeRange(MemorySegment s, long at, long inode, long offset, long length) {
     StructFieldAccess.u64(s, at, inode);
     StructFieldAccess.u64(s, at + 8, offset);
-    StructFieldAccess.u64(s, at + 16, 0);
+    StructFieldAccess.u64(s, at + 16, length);
   }
 
   public static void writeAttributesOnly(MemorySegment s, long at, long inode) {

@@ -66,6 +66,11 @@ public final class FuseWriteRequest {
     return (StructFieldAccess.u32(s, at + 20) & LOCK_OWNER) != 0;
   }
 
+  /** Whether the kernel writes back pages that a memory mapping has changed. */
+  public static boolean isWriteBack(MemorySegment s, long at) {
+    return (StructFieldAccess.u32(s, at + 20) & CACHE) != 0;
+  }
+
   public static boolean syncsData(MemorySegment s, long at) {
     return (StructFieldAccess.u32(s, at + 32) & O_DSYNC) != 0;
   }

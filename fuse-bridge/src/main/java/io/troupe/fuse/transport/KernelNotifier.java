@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -32,6 +33,9 @@ public final class KernelNotifier {
   /** Each can wait for a request in flight; further notifications take turns. */
   private static final int MAX_THREADS = 128;
 
+  /** Each holds the buffer of a WRITE, and may wait for a READ that needs another. */
+  private static final int MAX_EVICTIONS = 2;
+
   /** FUSE_NOTIFY_RESEND */
   private static final int RESEND = 7;
 
@@ -39,6 +43,8 @@ public final class KernelNotifier {
       pool(1, new LinkedBlockingQueue<>(), (task, pool) -> {});
   private final ThreadPoolExecutor parallelExecutor =
       pool(MAX_THREADS, new SynchronousQueue<>(), (task, pool) -> overflowExecutor.execute(task));
+  private final ThreadPoolExecutor evictionExecutor =
+      pool(MAX_EVICTIONS, new SynchronousQueue<>(), new ThreadPoolExecutor.AbortPolicy());
 
   /** Held for reading while the channel is used. */
   private final StampedLock channelLock = new StampedLock();
@@ -160,6 +166,27 @@ public final class KernelNotifier {
                   (m, at) -> FuseInvalidateInodeNotification.write(m, at, inode, from.getAsLong()));
         },
         parallelExecutor);
+  }
+
+  /**
+   * Invalidates the attributes and the pages of a range, or does nothing if no thread is free. A
+   * WRITE waits for this, so it must not queue behind a notification that waits for that WRITE.
+   */
+  CompletableFuture<Void> tryInvalidateRange(long inode, long offset, long length) {
+    try {
+      return CompletableFuture.runAsync(
+          () -> {
+            int unused =
+                send(
+                    FuseInvalidateInodeNotification.CODE,
+                    FuseInvalidateInodeNotification.BYTES,
+                    (m, at) ->
+                        FuseInvalidateInodeNotification.writeRange(m, at, inode, offset, length));
+          },
+          evictionExecutor);
+    } catch (RejectedExecutionException busy) {
+      return CompletableFuture.completedFuture(null);
+    }
   }
 
   /**

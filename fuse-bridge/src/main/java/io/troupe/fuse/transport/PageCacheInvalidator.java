@@ -49,6 +49,11 @@ public final class PageCacheInvalidator {
                 });
   }
 
+  /** Tries to free the pages of a range. They are not stale, so this does not count as a drop. */
+  public CompletionStage<Void> evict(long inode, long offset, long length) {
+    return notifier.tryInvalidateRange(inode, offset, length);
+  }
+
   private synchronized long begin(Drop d) {
     d.begun = true;
     return d.from;

@@ -4,14 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.libc.ErrnoBuffer;
-import io.troupe.fuse.transport.FuseChannel;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -19,31 +15,6 @@ import org.junit.jupiter.api.Timeout;
 final class KernelFileSizeTrackerTest {
   private static final long INODE = 2;
   private static final int THREAD = 7;
-
-  private static final class BlockedKernel implements FuseChannel {
-    final CompletableFuture<Void> entered = new CompletableFuture<>();
-    final CompletableFuture<Void> unblocked = new CompletableFuture<>();
-    final AtomicInteger notifications = new AtomicInteger();
-
-    @Override
-    public int receive(long address, int capacity, ErrnoBuffer state) {
-      return END;
-    }
-
-    @Override
-    public int send(long address, int length, ErrnoBuffer state) {
-      notifications.incrementAndGet();
-      entered.complete(null);
-      unblocked.join();
-      return 0;
-    }
-
-    @Override
-    public void disconnect() {}
-
-    @Override
-    public void close() {}
-  }
 
   private static Attributes file(long size, int truncateEpoch) {
     return new Attributes(

@@ -9,10 +9,15 @@ import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests when prefetched content may replace the kernel's pages. */
+/** Tests when prefetched content may replace the kernel's pages, and when writes evict them. */
 final class KernelPageCacheTrackerTest {
   private final Attributes file =
       MemoryFileSystem.inline()
@@ -69,6 +74,36 @@ final class KernelPageCacheTrackerTest {
 
     assertThat(pages.fill(file, () -> !isStored.getAndSet(true))).isFalse();
     assertThat(isStored).isFalse();
+  }
+
+  @Test
+  void aWriteWaitsForItsEvictionButNeverForAFreeThread() {
+    BlockedKernel kernel = new BlockedKernel();
+    KernelNotifier notifier = new KernelNotifier();
+    notifier.start(kernel);
+    KernelPageCacheTracker tracker =
+        new KernelPageCacheTracker(new Delegations() {}, new PageCacheInvalidator(notifier));
+    List<CompletableFuture<Integer>> writes =
+        LongStream.of(2, 3, 4).mapToObj(inode -> writeStream(tracker, inode)).toList();
+
+    List<Boolean> areDone = writes.stream().map(CompletableFuture::isDone).toList();
+    kernel.unblocked.complete(null);
+
+    assertThat(areDone).containsExactly(false, false, true);
+    assertThat(writes.stream().map(CompletableFuture::join)).containsExactly(16, 16, 16);
+    assertThat(kernel.notifications.get()).isEqualTo(2);
+  }
+
+  /** Writes 17 MiB, and returns the last write, whose result is its offset in MiB. */
+  private static CompletableFuture<Integer> writeStream(
+      KernelPageCacheTracker tracker, long inode) {
+    tracker.opened(inode, false);
+    List<CompletionStage<Integer>> writes = new ArrayList<>();
+    for (int mib = 0; mib <= 16; mib++) {
+      CompletionStage<Integer> stored = CompletableFuture.completedFuture(mib);
+      writes.add(tracker.trackWriteAndEvict(inode, (long) mib << 20, 1 << 20, () -> stored));
+    }
+    return writes.getLast().toCompletableFuture();
   }
 
   @Test
