@@ -53,6 +53,8 @@ public final class KernelPageCacheTracker {
     long writtenFrom;
 
     long writtenEnd;
+
+    /** Whether a READ has arrived since the first open. */
     boolean wasRead;
 
     CompletableFuture<Void> filled = CompletableFuture.completedFuture(null);
@@ -192,9 +194,13 @@ public final class KernelPageCacheTracker {
         inode,
         () -> {
           Optional<CompletionStage<Void>> eviction = evictBehind(inode, offset, length);
-          return eviction.isEmpty()
-              ? write.get()
-              : write.get().thenCombine(eviction.get(), (result, none) -> result);
+          if (eviction.isEmpty()) {
+            return write.get();
+          }
+          // A write that throws has to wait too, and a failed eviction must not fail the write.
+          return CompletableFuture.completedFuture(write)
+              .thenCompose(Supplier::get)
+              .thenCombine(eviction.get().exceptionally(failure -> null), (result, none) -> result);
         });
   }
 

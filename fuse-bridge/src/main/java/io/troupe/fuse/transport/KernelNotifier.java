@@ -184,7 +184,7 @@ public final class KernelNotifier {
                         FuseInvalidateInodeNotification.writeRange(m, at, inode, offset, length));
           },
           evictionExecutor);
-    } catch (RejectedExecutionException busy) {
+    } catch (RejectedExecutionException | OutOfMemoryError noThread) {
       return CompletableFuture.completedFuture(null);
     }
   }

@@ -1,6 +1,7 @@
 package io.troupe.fuse.cache;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
@@ -79,10 +80,7 @@ final class KernelPageCacheTrackerTest {
   @Test
   void aWriteWaitsForItsEvictionButNeverForAFreeThread() {
     BlockedKernel kernel = new BlockedKernel();
-    KernelNotifier notifier = new KernelNotifier();
-    notifier.start(kernel);
-    KernelPageCacheTracker tracker =
-        new KernelPageCacheTracker(new Delegations() {}, new PageCacheInvalidator(notifier));
+    KernelPageCacheTracker tracker = trackerOf(kernel);
     List<CompletableFuture<Integer>> writes =
         LongStream.of(2, 3, 4).mapToObj(inode -> writeStream(tracker, inode)).toList();
 
@@ -92,6 +90,35 @@ final class KernelPageCacheTrackerTest {
     assertThat(areDone).containsExactly(false, false, true);
     assertThat(writes.stream().map(CompletableFuture::join)).containsExactly(16, 16, 16);
     assertThat(kernel.notifications.get()).isEqualTo(2);
+  }
+
+  @Test
+  void aWriteThatThrowsAlsoWaitsForItsEviction() {
+    BlockedKernel kernel = new BlockedKernel();
+    KernelPageCacheTracker tracker = trackerOf(kernel);
+    tracker.opened(2, false);
+    var unused =
+        tracker.trackWriteAndEvict(2, 0, 16 << 20, () -> CompletableFuture.completedFuture(0));
+
+    CompletionStage<Integer> write =
+        tracker.trackWriteAndEvict(
+            2,
+            16 << 20,
+            1,
+            () -> {
+              throw new IllegalStateException("closed");
+            });
+    boolean isDone = write.toCompletableFuture().isDone();
+    kernel.unblocked.complete(null);
+
+    assertThat(isDone).isFalse();
+    assertThatThrownBy(write.toCompletableFuture()::join).hasRootCauseMessage("closed");
+  }
+
+  private static KernelPageCacheTracker trackerOf(BlockedKernel kernel) {
+    KernelNotifier notifier = new KernelNotifier();
+    notifier.start(kernel);
+    return new KernelPageCacheTracker(new Delegations() {}, new PageCacheInvalidator(notifier));
   }
 
   /** Writes 17 MiB, and returns the last write, whose result is its offset in MiB. */
