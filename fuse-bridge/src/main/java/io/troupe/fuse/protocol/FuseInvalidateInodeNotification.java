@@ -21,15 +21,10 @@ public final class FuseInvalidateInodeNotification {
   private FuseInvalidateInodeNotification() {}
 
   /**
-   * Encodes an invalidation of all pages from the offset on. The kernel waits for pages with I/O in
-   * flight.
+   * Encodes an invalidation of the pages that overlap a range. A length of 0 means no limit. The
+   * kernel waits for pages with I/O in flight.
    */
-  public static void write(MemorySegment s, long at, long inode, long offset) {
-    writeRange(s, at, inode, offset, 0);
-  }
-
-  /** Encodes an invalidation of the pages that overlap a range. A length of 0 means no limit. */
-  public static void writeRange(MemorySegment s, long at, long inode, long offset, long length) {
+  public static void write(MemorySegment s, long at, long inode, long offset, long length) {
     StructFieldAccess.u64(s, at, inode);
     StructFieldAccess.u64(s, at + 8, offset);
     StructFieldAccess.u64(s, at + 16, length);

@@ -53,8 +53,7 @@ public final class FuseWriteRequest {
    * kernel knows. False for write-back of mapped pages.
    */
   public static boolean appends(MemorySegment s, long at) {
-    return (StructFieldAccess.u32(s, at + 32) & O_APPEND) != 0
-        && (StructFieldAccess.u32(s, at + 20) & CACHE) == 0;
+    return (StructFieldAccess.u32(s, at + 32) & O_APPEND) != 0 && !isWriteBack(s, at);
   }
 
   public static boolean hasDirectFlag(MemorySegment s, long at) {

@@ -158,14 +158,7 @@ public final class KernelNotifier {
    */
   CompletableFuture<Void> invalidatePages(long inode, LongSupplier from) {
     return CompletableFuture.runAsync(
-        () -> {
-          int unused =
-              send(
-                  FuseInvalidateInodeNotification.CODE,
-                  FuseInvalidateInodeNotification.BYTES,
-                  (m, at) -> FuseInvalidateInodeNotification.write(m, at, inode, from.getAsLong()));
-        },
-        parallelExecutor);
+        () -> sendPageInvalidation(inode, from.getAsLong(), 0), parallelExecutor);
   }
 
   /**
@@ -175,18 +168,18 @@ public final class KernelNotifier {
   CompletableFuture<Void> tryInvalidateRange(long inode, long offset, long length) {
     try {
       return CompletableFuture.runAsync(
-          () -> {
-            int unused =
-                send(
-                    FuseInvalidateInodeNotification.CODE,
-                    FuseInvalidateInodeNotification.BYTES,
-                    (m, at) ->
-                        FuseInvalidateInodeNotification.writeRange(m, at, inode, offset, length));
-          },
-          evictionExecutor);
+          () -> sendPageInvalidation(inode, offset, length), evictionExecutor);
     } catch (RejectedExecutionException | OutOfMemoryError noThread) {
       return CompletableFuture.completedFuture(null);
     }
+  }
+
+  private void sendPageInvalidation(long inode, long offset, long length) {
+    int unused =
+        send(
+            FuseInvalidateInodeNotification.CODE,
+            FuseInvalidateInodeNotification.BYTES,
+            (m, at) -> FuseInvalidateInodeNotification.write(m, at, inode, offset, length));
   }
 
   /**
