@@ -2,6 +2,7 @@ package io.troupe.fuse.cache;
 
 import io.troupe.actors.carry.CallerRunsThread;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.fuse.libc.MmapAllocator;
 import io.troupe.fuse.transport.PageCacheInvalidator;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.snapshot.SnapshotInodeNumbers;
@@ -40,6 +41,8 @@ public final class KernelPageCacheTracker {
   /** An eviction ends at a multiple of this, before any folio that the current write has locked. */
   private static final long MAX_FOLIO_BYTES = 2 << 20;
 
+  private static final int PAGE_BYTES = MmapAllocator.kernelPageBytes();
+
   private static final class OpenFile {
     int handles;
     int reads;
@@ -56,6 +59,9 @@ public final class KernelPageCacheTracker {
 
     /** Whether a READ has arrived since the first open. */
     boolean wasRead;
+
+    /** Covers the READs that have arrived since the last write through the page cache. */
+    Optional<FileAccess> recentReads = Optional.empty();
 
     CompletableFuture<Void> filled = CompletableFuture.completedFuture(null);
     Optional<CompletableFuture<Void>> awaited = Optional.empty();
@@ -142,23 +148,29 @@ public final class KernelPageCacheTracker {
   }
 
   /** Runs a READ, and counts it while it is in flight. */
-  public <T> CompletionStage<T> trackRead(long inode, Supplier<CompletionStage<T>> read) {
-    return trackRequest(inode, 1, 0, read);
+  public <T> CompletionStage<T> trackRead(
+      long inode, FileAccess access, Supplier<CompletionStage<T>> read) {
+    return trackRequest(inode, Optional.of(access), read);
   }
 
   /** Runs a WRITE, and counts it while it is in flight. */
   public <T> CompletionStage<T> trackWrite(long inode, Supplier<CompletionStage<T>> write) {
-    return trackRequest(inode, 0, 1, write);
+    return trackRequest(inode, Optional.empty(), write);
   }
 
   private <T> CompletionStage<T> trackRequest(
-      long inode, int reads, int writes, Supplier<CompletionStage<T>> request) {
+      long inode, Optional<FileAccess> read, Supplier<CompletionStage<T>> request) {
+    int reads = read.isPresent() ? 1 : 0;
+    int writes = 1 - reads;
     OpenFile file;
     Optional<CompletableFuture<Void>> awaited;
     synchronized (this) {
       file = files.getOrDefault(inode, new OpenFile());
       file.markCached();
-      file.wasRead |= reads > 0;
+      if (read.isPresent()) {
+        file.wasRead = true;
+        file.recentReads = file.recentReads.map(read.get()::union).or(() -> read);
+      }
       file.reads += reads;
       file.writes += writes;
       awaited = file.awaited.filter(dropped -> !dropped.isDone());
@@ -168,8 +180,7 @@ public final class KernelPageCacheTracker {
           KernelCacheCoordinator.completeBy(
               awaited.get(), System.nanoTime() + (writes > 0 ? 0 : READ_WAIT_NANOS));
     }
-    return request
-        .get()
+    return start(request)
         .whenComplete(
             (result, failure) -> {
               synchronized (this) {
@@ -179,32 +190,57 @@ public final class KernelPageCacheTracker {
             });
   }
 
+  /** Turns a thrown exception into a failed stage, so that the dependent stages still run. */
+  private static <T> CompletionStage<T> start(Supplier<CompletionStage<T>> request) {
+    return CompletableFuture.completedFuture(request).thenCompose(Supplier::get);
+  }
+
   /**
-   * Runs a write(2) like {@link #trackWrite}, and evicts the pages behind a sequential writer until
-   * the file is read. The next stat(2) or read(2) would drop them anyway, because the mtime has
-   * changed.
+   * Runs a write(2) through the page cache like {@link #trackWrite}, and then invalidates the pages
+   * that a concurrent READ may have filled with the old data.
    *
-   * <p>The result waits for the eviction, because the reply releases the inode's lock. A later
-   * eviction could remove a page that the next write has just changed, and a page fault could then
-   * cache the old data again.
+   * @param evicts whether to evict the pages behind a sequential writer until the file is read. The
+   *     result waits for the eviction, so the inode's lock keeps other writes away from those pages
    */
-  public <T> CompletionStage<T> trackWriteAndEvict(
-      long inode, long offset, int length, Supplier<CompletionStage<T>> write) {
+  public <T> CompletionStage<T> trackCachedWrite(
+      long inode, FileAccess access, boolean evicts, Supplier<CompletionStage<T>> write) {
     return trackWrite(
         inode,
         () -> {
-          Optional<CompletionStage<Void>> eviction = evictBehind(inode, offset, length);
-          if (eviction.isEmpty()) {
-            return write.get();
-          }
-          // A write that throws has to wait too, and a failed eviction must not fail the write.
-          return CompletableFuture.completedFuture(write)
-              .thenCompose(Supplier::get)
-              .thenCombine(eviction.get().exceptionally(failure -> null), (result, none) -> result);
+          Optional<CompletionStage<Void>> eviction =
+              evicts ? evictBehind(inode, access) : Optional.empty();
+          CompletionStage<T> written =
+              start(write)
+                  .thenCompose(result -> dropRacingReads(inode, access).thenApply(none -> result));
+          return eviction.isEmpty()
+              ? written
+              : written.thenCombine(eviction.get(), (result, none) -> result);
         });
   }
 
-  private Optional<CompletionStage<Void>> evictBehind(long inode, long offset, int length) {
+  /**
+   * Linux unlocks a page between changing it and sending its WRITE. An invalidation can remove the
+   * page then, and another thread can read the old data into a new one. A memory mapping would keep
+   * that page.
+   */
+  private CompletionStage<Void> dropRacingReads(long inode, FileAccess write) {
+    synchronized (this) {
+      OpenFile file = files.getOrDefault(inode, new OpenFile());
+      boolean mayBeStale = file.recentReads.filter(write::mayRaceWith).isPresent();
+      file.recentReads = Optional.empty();
+      if (!mayBeStale) {
+        return CompletableFuture.completedFuture(null);
+      }
+    }
+    // A partly written last page may stay locked until the reply.
+    long waitNanos = write.fillsLastPage(PAGE_BYTES) ? READ_WAIT_NANOS : 0;
+    return KernelCacheCoordinator.completeBy(
+        drops.dropRange(inode, write.from(), write.end() - write.from()),
+        System.nanoTime() + waitNanos);
+  }
+
+  private Optional<CompletionStage<Void>> evictBehind(long inode, FileAccess write) {
+    long offset = write.from();
     long from;
     long end = offset - offset % MAX_FOLIO_BYTES;
     synchronized (this) {
@@ -213,7 +249,7 @@ public final class KernelPageCacheTracker {
         return Optional.empty();
       }
       from = offset == file.writtenEnd ? file.writtenFrom : offset;
-      file.writtenEnd = offset + length;
+      file.writtenEnd = write.end();
       if (end - from < MIN_EVICTED_BYTES) {
         file.writtenFrom = from;
         return Optional.empty();

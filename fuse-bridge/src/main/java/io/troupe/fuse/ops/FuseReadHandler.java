@@ -1,6 +1,7 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.fuse.cache.FileAccess;
 import io.troupe.fuse.protocol.FuseReadRequest;
 import io.troupe.fuse.transport.FuseRequest;
 import java.lang.foreign.MemorySegment;
@@ -24,11 +25,12 @@ final class FuseReadHandler implements FuseOpcodeHandler {
       return;
     }
     MemorySegment destination = r.memory().asSlice(FuseRequest.REPLY_BODY, size);
+    FileAccess access = new FileAccess(r.pid(), offset, offset + size);
     r.replyWhenDone(
         session
             .kernel()
             .pages()
-            .trackRead(r.nodeId(), () -> session.fs().read(handle, offset, destination)),
+            .trackRead(r.nodeId(), access, () -> session.fs().read(handle, offset, destination)),
         (request, read) -> request.reply(Objects.checkIndex(read, size + 1)));
   }
 }

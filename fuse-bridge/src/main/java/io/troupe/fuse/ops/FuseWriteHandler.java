@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.fuse.cache.FileAccess;
 import io.troupe.fuse.cache.KernelPageCacheTracker;
 import io.troupe.fuse.protocol.FuseWriteRequest;
 import io.troupe.fuse.transport.FuseRequest;
@@ -54,13 +55,15 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
       FuseRequest r, Supplier<CompletionStage<T>> write) {
     MemorySegment m = r.memory();
     KernelPageCacheTracker pages = session.kernel().pages();
-    if (!session.cachePolicy().dropChangedPages()
-        || FuseWriteRequest.bypassesCache(m, r.body())
-        || FuseWriteRequest.isWriteBack(m, r.body())) {
+    if (FuseWriteRequest.bypassesCache(m, r.body()) || FuseWriteRequest.isWriteBack(m, r.body())) {
       return pages.trackWrite(r.nodeId(), write);
     }
     long offset = FuseWriteRequest.offset(m, r.body());
-    return pages.trackWriteAndEvict(r.nodeId(), offset, FuseWriteRequest.size(m, r.body()), write);
+    FileAccess access =
+        new FileAccess(r.pid(), offset, offset + FuseWriteRequest.size(m, r.body()));
+    // Where a new mtime makes the kernel drop the pages, evicting them earlier costs nothing.
+    boolean evicts = session.cachePolicy().dropChangedPages();
+    return pages.trackCachedWrite(r.nodeId(), access, evicts, write);
   }
 
   /** Yields the offset at which the data was written. */

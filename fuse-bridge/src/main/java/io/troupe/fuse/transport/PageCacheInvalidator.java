@@ -49,9 +49,22 @@ public final class PageCacheInvalidator {
                 });
   }
 
-  /** Tries to free the pages of a range. They are not stale, so this does not count as a drop. */
+  /**
+   * Tries to free the pages of a range, and never fails. They are not stale, so this does not count
+   * as a drop.
+   */
   public CompletionStage<Void> evict(long inode, long offset, long length) {
-    return notifier.tryInvalidateRange(inode, offset, length);
+    return notifier.tryInvalidateRange(inode, offset, length).exceptionally(failure -> null);
+  }
+
+  /**
+   * Invalidates the pages of a range that this mount has written, and never fails. Only mappings
+   * could see them, so this does not count as a drop either.
+   */
+  public CompletableFuture<Void> dropRange(long inode, long offset, long length) {
+    return CompletableFuture.completedFuture(null)
+        .thenCompose(none -> notifier.invalidateRange(inode, offset, length))
+        .exceptionally(failure -> null);
   }
 
   private synchronized long begin(Drop d) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
+import io.troupe.fuse.libc.MmapAllocator;
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.transport.KernelNotifier;
 import io.troupe.fuse.transport.PageCacheInvalidator;
@@ -17,9 +18,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests when prefetched content may replace the kernel's pages, and when writes evict them. */
+/** Tests when prefetched content may replace the kernel's pages, and when writes remove them. */
 final class KernelPageCacheTrackerTest {
+  private static final long PAGE = MmapAllocator.kernelPageBytes();
+
   private final Attributes file =
       MemoryFileSystem.inline()
           .getAttributes(FileId.ROOT_INODE)
@@ -97,14 +102,13 @@ final class KernelPageCacheTrackerTest {
     BlockedKernel kernel = new BlockedKernel();
     KernelPageCacheTracker tracker = trackerOf(kernel);
     tracker.opened(2, false);
-    var unused =
-        tracker.trackWriteAndEvict(2, 0, 16 << 20, () -> CompletableFuture.completedFuture(0));
+    var unused = write(tracker, new FileAccess(1, 0, 16 << 20));
 
     CompletionStage<Integer> write =
-        tracker.trackWriteAndEvict(
+        tracker.trackCachedWrite(
             2,
-            16 << 20,
-            1,
+            new FileAccess(1, 16 << 20, 17 << 20),
+            true,
             () -> {
               throw new IllegalStateException("closed");
             });
@@ -113,6 +117,73 @@ final class KernelPageCacheTrackerTest {
 
     assertThat(isDone).isFalse();
     assertThatThrownBy(write.toCompletableFuture()::join).hasRootCauseMessage("closed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "another thread, 2, 1, 1, 1",
+    "an unknown thread, 0, 0, 1, 1",
+    "the writer, 1, 1, 1, 0",
+    "the page before, 2, 1, 0, 0",
+    "the page after, 2, 1, 2, 0"
+  })
+  void aWriteInvalidatesOnceWhatAnotherThreadMayHaveReadMeanwhile(
+      String name, int reader, int writer, int page, int invalidations) {
+    BlockedKernel kernel = new BlockedKernel();
+    kernel.unblocked.complete(null);
+    KernelPageCacheTracker tracker = trackerOf(kernel);
+    tracker.opened(2, false);
+    read(tracker, new FileAccess(reader, page * PAGE, (page + 1) * PAGE));
+
+    write(tracker, new FileAccess(writer, PAGE, 2 * PAGE)).join();
+    write(tracker, new FileAccess(writer, PAGE, 2 * PAGE)).join();
+
+    if (invalidations > 0) {
+      kernel.entered.join();
+    }
+    assertThat(kernel.notifications.get()).as(name).isEqualTo(invalidations);
+  }
+
+  @Test
+  void aReadDuringTheWriteCountsAlthoughTheWriterHasAlsoRead() {
+    BlockedKernel kernel = new BlockedKernel();
+    KernelPageCacheTracker tracker = trackerOf(kernel);
+    tracker.opened(2, false);
+    CompletableFuture<Integer> stored = new CompletableFuture<>();
+    read(tracker, new FileAccess(1, 8 * PAGE, 9 * PAGE));
+    CompletionStage<Integer> write =
+        tracker.trackCachedWrite(2, new FileAccess(1, 0, PAGE), false, () -> stored);
+    read(tracker, new FileAccess(2, 0, PAGE));
+
+    stored.complete(7);
+
+    assertThat(kernel.entered).succeedsWithin(Duration.ofSeconds(60));
+    assertThat(write).as("a blocked kernel").succeedsWithin(Duration.ofSeconds(60)).isEqualTo(7);
+    kernel.unblocked.complete(null);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 0"})
+  void aWriteNeverWaitsForThePartlyWrittenPageThatItMayHaveLocked(int skipped, int missing) {
+    BlockedKernel kernel = new BlockedKernel();
+    KernelPageCacheTracker tracker = trackerOf(kernel);
+    tracker.opened(2, false);
+    read(tracker, new FileAccess(2, 0, PAGE));
+
+    assertThat(write(tracker, new FileAccess(1, skipped, PAGE - missing))).isDone();
+    assertThat(kernel.entered).succeedsWithin(Duration.ofSeconds(60));
+    kernel.unblocked.complete(null);
+  }
+
+  private static void read(KernelPageCacheTracker tracker, FileAccess access) {
+    var unused = tracker.trackRead(2, access, () -> CompletableFuture.completedFuture(0));
+  }
+
+  private static CompletableFuture<Integer> write(
+      KernelPageCacheTracker tracker, FileAccess access) {
+    return tracker
+        .trackCachedWrite(2, access, true, () -> CompletableFuture.completedFuture(0))
+        .toCompletableFuture();
   }
 
   private static KernelPageCacheTracker trackerOf(BlockedKernel kernel) {
@@ -128,7 +199,8 @@ final class KernelPageCacheTrackerTest {
     List<CompletionStage<Integer>> writes = new ArrayList<>();
     for (int mib = 0; mib <= 16; mib++) {
       CompletionStage<Integer> stored = CompletableFuture.completedFuture(mib);
-      writes.add(tracker.trackWriteAndEvict(inode, (long) mib << 20, 1 << 20, () -> stored));
+      FileAccess access = new FileAccess(1, (long) mib << 20, (mib + 1L) << 20);
+      writes.add(tracker.trackCachedWrite(inode, access, true, () -> stored));
     }
     return writes.getLast().toCompletableFuture();
   }
