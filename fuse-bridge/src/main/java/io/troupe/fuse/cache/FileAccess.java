@@ -14,11 +14,14 @@ public record FileAccess(int thread, long from, long end) {
 
   /** Whether the ranges overlap, and the callers may be different threads. */
   boolean mayRaceWith(FileAccess other) {
-    return from < other.end && other.from < end && (thread == 0 || thread != other.thread);
+    return Math.max(from, other.from) < Math.min(end, other.end)
+        && (thread == 0 || thread != other.thread);
   }
 
-  /** Whether the range ends with a whole page. */
-  boolean fillsLastPage(int pageBytes) {
-    return end % pageBytes == 0 && end - from >= pageBytes;
+  /** Returns the range without its last page, if it covers only a part of that page. */
+  FileAccess withoutPartialLastPage(int pageBytes) {
+    long wholeEnd = end - end % pageBytes;
+    boolean isInOnePage = from / pageBytes == (end - 1) / pageBytes;
+    return new FileAccess(thread, from, isInOnePage && end - from < pageBytes ? from : wholeEnd);
   }
 }

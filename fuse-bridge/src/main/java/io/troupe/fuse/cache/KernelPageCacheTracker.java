@@ -60,7 +60,10 @@ public final class KernelPageCacheTracker {
     /** Whether a READ has arrived since the first open. */
     boolean wasRead;
 
-    /** Covers the READs that have arrived since the last write through the page cache. */
+    /** When the last write through the page cache ended, or else the time of the first open. */
+    long writtenNanos = System.nanoTime();
+
+    /** Covers the READs that have arrived since then. */
     Optional<FileAccess> recentReads = Optional.empty();
 
     CompletableFuture<Void> filled = CompletableFuture.completedFuture(null);
@@ -100,7 +103,9 @@ public final class KernelPageCacheTracker {
     CompletableFuture<Void> filled;
     synchronized (this) {
       OpenFile file = files.computeIfAbsent(inode, i -> new OpenFile());
-      file.handles++;
+      if (file.handles++ > 0) {
+        drops.expectInvalidation(inode);
+      }
       if (mayHavePages) {
         file.markCached();
       }
@@ -222,21 +227,26 @@ public final class KernelPageCacheTracker {
    * Linux unlocks a page between changing it and sending its WRITE. An invalidation can remove the
    * page then, and another thread can read the old data into a new one. A memory mapping would keep
    * that page.
+   *
+   * <p>This invalidation must end before the reply, or it could race with the next write. It
+   * therefore omits a partly written last page, which Linux may keep locked until the reply.
    */
   private CompletionStage<Void> dropRacingReads(long inode, FileAccess write) {
+    FileAccess unlocked = write.withoutPartialLastPage(PAGE_BYTES);
     synchronized (this) {
       OpenFile file = files.getOrDefault(inode, new OpenFile());
-      boolean mayBeStale = file.recentReads.filter(write::mayRaceWith).isPresent();
+      boolean mayBeStale =
+          file.recentReads.filter(unlocked::mayRaceWith).isPresent()
+              && drops.mayHaveInvalidatedSince(inode, file.writtenNanos);
       file.recentReads = Optional.empty();
+      file.writtenNanos = System.nanoTime();
       if (!mayBeStale) {
         return CompletableFuture.completedFuture(null);
       }
     }
-    // A partly written last page may stay locked until the reply.
-    long waitNanos = write.fillsLastPage(PAGE_BYTES) ? READ_WAIT_NANOS : 0;
     return KernelCacheCoordinator.completeBy(
-        drops.dropRange(inode, write.from(), write.end() - write.from()),
-        System.nanoTime() + waitNanos);
+        drops.dropRange(inode, unlocked.from(), unlocked.end() - unlocked.from()),
+        System.nanoTime() + MAX_WAIT_NANOS);
   }
 
   private Optional<CompletionStage<Void>> evictBehind(long inode, FileAccess write) {

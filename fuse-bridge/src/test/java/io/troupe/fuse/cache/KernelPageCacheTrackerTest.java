@@ -121,18 +121,22 @@ final class KernelPageCacheTrackerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "another thread, 2, 1, 1, 1",
-    "an unknown thread, 0, 0, 1, 1",
-    "the writer, 1, 1, 1, 0",
-    "the page before, 2, 1, 0, 0",
-    "the page after, 2, 1, 2, 0"
+    "another thread, true, 2, 1, 1, 1",
+    "an unknown thread, true, 0, 0, 1, 1",
+    "no invalidation, false, 2, 1, 1, 0",
+    "the writer, true, 1, 1, 1, 0",
+    "the page before, true, 2, 1, 0, 0",
+    "the page after, true, 2, 1, 2, 0"
   })
   void aWriteInvalidatesOnceWhatAnotherThreadMayHaveReadMeanwhile(
-      String name, int reader, int writer, int page, int invalidations) {
+      String name, boolean isReopened, int reader, int writer, int page, int invalidations) {
     BlockedKernel kernel = new BlockedKernel();
     kernel.unblocked.complete(null);
     KernelPageCacheTracker tracker = trackerOf(kernel);
     tracker.opened(2, false);
+    if (isReopened) {
+      tracker.opened(2, false);
+    }
     read(tracker, new FileAccess(reader, page * PAGE, (page + 1) * PAGE));
 
     write(tracker, new FileAccess(writer, PAGE, 2 * PAGE)).join();
@@ -145,34 +149,52 @@ final class KernelPageCacheTrackerTest {
   }
 
   @Test
-  void aReadDuringTheWriteCountsAlthoughTheWriterHasAlsoRead() {
+  void aReadDuringTheWriteDelaysItsResultUntilTheInvalidationEndsOrTimesOut() {
     BlockedKernel kernel = new BlockedKernel();
     KernelPageCacheTracker tracker = trackerOf(kernel);
     tracker.opened(2, false);
     CompletableFuture<Integer> stored = new CompletableFuture<>();
     read(tracker, new FileAccess(1, 8 * PAGE, 9 * PAGE));
-    CompletionStage<Integer> write =
-        tracker.trackCachedWrite(2, new FileAccess(1, 0, PAGE), false, () -> stored);
+    CompletionStage<Thread> completer =
+        tracker
+            .trackCachedWrite(2, new FileAccess(1, 0, PAGE), false, () -> stored)
+            .thenApply(result -> Thread.currentThread());
+    tracker.opened(2, false);
     read(tracker, new FileAccess(2, 0, PAGE));
 
     stored.complete(7);
 
     assertThat(kernel.entered).succeedsWithin(Duration.ofSeconds(60));
-    assertThat(write).as("a blocked kernel").succeedsWithin(Duration.ofSeconds(60)).isEqualTo(7);
+    assertThat(completer)
+        .succeedsWithin(Duration.ofSeconds(60))
+        .isNotSameAs(Thread.currentThread());
     kernel.unblocked.complete(null);
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 1", "1, 0"})
-  void aWriteNeverWaitsForThePartlyWrittenPageThatItMayHaveLocked(int skipped, int missing) {
+  @CsvSource({
+    "0, 9, 0",
+    "1, 10, 1",
+    "12, 15, 12",
+    "0, 10, 10",
+    "5, 20, 20",
+    "5, 15, 10",
+    "0, 29, 20"
+  })
+  void aPartlyWrittenLastPageIsLeftAloneBecauseItMayBeLocked(long from, long end, long newEnd) {
+    assertThat(new FileAccess(1, from, end).withoutPartialLastPage(10))
+        .isEqualTo(new FileAccess(1, from, newEnd));
+  }
+
+  @Test
+  void aWriteOfPartOfAPageDoesNotWait() {
     BlockedKernel kernel = new BlockedKernel();
     KernelPageCacheTracker tracker = trackerOf(kernel);
     tracker.opened(2, false);
+    tracker.opened(2, false);
     read(tracker, new FileAccess(2, 0, PAGE));
 
-    assertThat(write(tracker, new FileAccess(1, skipped, PAGE - missing))).isDone();
-    assertThat(kernel.entered).succeedsWithin(Duration.ofSeconds(60));
-    kernel.unblocked.complete(null);
+    assertThat(write(tracker, new FileAccess(1, 1, PAGE))).isDone();
   }
 
   private static void read(KernelPageCacheTracker tracker, FileAccess access) {
