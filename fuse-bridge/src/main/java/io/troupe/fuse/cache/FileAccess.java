@@ -18,10 +18,14 @@ public record FileAccess(int thread, long from, long end) {
         && (thread == 0 || thread != other.thread);
   }
 
-  /** Returns the range without its last page, if it covers only a part of that page. */
-  FileAccess withoutPartialLastPage(int pageBytes) {
-    long wholeEnd = end - end % pageBytes;
-    boolean isInOnePage = from / pageBytes == (end - 1) / pageBytes;
-    return new FileAccess(thread, from, isInOnePage && end - from < pageBytes ? from : wholeEnd);
+  /**
+   * Returns a write's range without its last page if Linux may keep that locked until the reply:
+   * the page is only partly written, or the file used to end inside it.
+   */
+  FileAccess withoutLockedPage(int pageBytes, long oldSizeBytes) {
+    long lastPage = (end - 1) / pageBytes * pageBytes;
+    boolean isWhole = from <= lastPage && end == lastPage + pageBytes;
+    boolean hasOldEnd = lastPage < oldSizeBytes && oldSizeBytes < end;
+    return isWhole && !hasOldEnd ? this : new FileAccess(thread, from, Math.max(from, lastPage));
   }
 }

@@ -148,6 +148,13 @@ public final class KernelPageCacheTracker {
     }
   }
 
+  /** Notes a reply with attributes, whose mtime or size may make the kernel drop the pages. */
+  public synchronized void reported(Attributes a) {
+    if (files.containsKey(a.inode())) {
+      drops.expectInvalidation(a.inode());
+    }
+  }
+
   public synchronized void released(long inode) {
     files.computeIfPresent(inode, (i, file) -> --file.handles == 0 ? null : file);
   }
@@ -208,7 +215,12 @@ public final class KernelPageCacheTracker {
    *     result waits for the eviction, so the inode's lock keeps other writes away from those pages
    */
   public <T> CompletionStage<T> trackCachedWrite(
-      long inode, FileAccess access, boolean evicts, Supplier<CompletionStage<T>> write) {
+      long inode,
+      FileAccess access,
+      long oldSizeBytes,
+      boolean evicts,
+      Supplier<CompletionStage<T>> write) {
+    FileAccess unlocked = access.withoutLockedPage(PAGE_BYTES, oldSizeBytes);
     return trackWrite(
         inode,
         () -> {
@@ -216,7 +228,8 @@ public final class KernelPageCacheTracker {
               evicts ? evictBehind(inode, access) : Optional.empty();
           CompletionStage<T> written =
               start(write)
-                  .thenCompose(result -> dropRacingReads(inode, access).thenApply(none -> result));
+                  .thenCompose(
+                      result -> dropRacingReads(inode, unlocked).thenApply(none -> result));
           return eviction.isEmpty()
               ? written
               : written.thenCombine(eviction.get(), (result, none) -> result);
@@ -228,11 +241,9 @@ public final class KernelPageCacheTracker {
    * page then, and another thread can read the old data into a new one. A memory mapping would keep
    * that page.
    *
-   * <p>This invalidation must end before the reply, or it could race with the next write. It
-   * therefore omits a partly written last page, which Linux may keep locked until the reply.
+   * <p>This invalidation must end before the reply, or it could race with the next write.
    */
-  private CompletionStage<Void> dropRacingReads(long inode, FileAccess write) {
-    FileAccess unlocked = write.withoutPartialLastPage(PAGE_BYTES);
+  private CompletionStage<Void> dropRacingReads(long inode, FileAccess unlocked) {
     synchronized (this) {
       OpenFile file = files.getOrDefault(inode, new OpenFile());
       boolean mayBeStale =
@@ -245,7 +256,7 @@ public final class KernelPageCacheTracker {
       }
     }
     return KernelCacheCoordinator.completeBy(
-        drops.dropRange(inode, unlocked.from(), unlocked.end() - unlocked.from()),
+        drops.evict(inode, unlocked.from(), unlocked.end() - unlocked.from()).toCompletableFuture(),
         System.nanoTime() + MAX_WAIT_NANOS);
   }
 

@@ -46,7 +46,7 @@ final class FuseReplyWriter {
       a = a.withSize(size, a.truncateEpoch());
     }
     session.attributes().reported(a);
-    session.pageInvalidator().expectInvalidation(a.inode());
+    session.kernel().pages().reported(a);
     if (a.isDirectory() && !name.isDots()) {
       session.kernel().names().resolved(r.nodeId(), name, a.inode());
       session.kernel().directories().put(r.nodeId(), name, a.inode());
@@ -126,7 +126,7 @@ final class FuseReplyWriter {
       Supplier<KernelCacheTimeout> validity) {
     Attributes a = session.accessTimes().withPendingAtime(found);
     session.attributes().reported(a);
-    session.pageInvalidator().expectInvalidation(a.inode());
+    session.kernel().pages().reported(a);
     OptionalLong allocated = session.allocatedSizes().cached(a);
     form.attributeEncoder()
         .write(

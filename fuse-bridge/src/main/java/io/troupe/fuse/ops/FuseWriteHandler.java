@@ -63,7 +63,8 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
         new FileAccess(r.pid(), offset, offset + FuseWriteRequest.size(m, r.body()));
     // Where a new mtime makes the kernel drop the pages, evicting them earlier costs nothing.
     boolean evicts = session.cachePolicy().dropChangedPages();
-    return pages.trackCachedWrite(r.nodeId(), access, evicts, write);
+    long oldSize = session.attributes().last(r.nodeId()).map(Attributes::sizeBytes).orElse(0L);
+    return pages.trackCachedWrite(r.nodeId(), access, oldSize, evicts, write);
   }
 
   /** Yields the offset at which the data was written. */

@@ -161,15 +161,9 @@ public final class KernelNotifier {
         () -> sendPageInvalidation(inode, from.getAsLong(), 0), parallelExecutor);
   }
 
-  /** Invalidates the attributes and the pages of a range. */
-  CompletableFuture<Void> invalidateRange(long inode, long offset, long length) {
-    return CompletableFuture.runAsync(
-        () -> sendPageInvalidation(inode, offset, length), parallelExecutor);
-  }
-
   /**
-   * Like {@link #invalidateRange}, but does nothing if no thread is free. A WRITE waits for this
-   * without a timeout, so it must not queue behind a notification that waits for that WRITE.
+   * Invalidates the attributes and the pages of a range, or does nothing if no thread is free. A
+   * WRITE waits for this, so it must not queue behind a notification that waits for that WRITE.
    */
   CompletableFuture<Void> tryInvalidateRange(long inode, long offset, long length) {
     try {

@@ -80,18 +80,11 @@ public final class PageCacheInvalidator {
   }
 
   /**
-   * Tries to free the pages of a range, and never fails. They are not stale, so this does not count
-   * as a drop.
+   * Tries to remove the pages of a range for a WRITE that waits for the result, and never fails.
+   * This does not count as a drop.
    */
   public CompletionStage<Void> evict(long inode, long offset, long length) {
     return notifier.tryInvalidateRange(inode, offset, length).exceptionally(failure -> null);
-  }
-
-  /** Invalidates the pages of a range for a WRITE that waits for the result, and never fails. */
-  public CompletableFuture<Void> dropRange(long inode, long offset, long length) {
-    return CompletableFuture.completedFuture(null)
-        .thenCompose(none -> notifier.invalidateRange(inode, offset, length))
-        .exceptionally(failure -> null);
   }
 
   private synchronized long begin(Drop d) {

@@ -108,6 +108,7 @@ final class KernelPageCacheTrackerTest {
         tracker.trackCachedWrite(
             2,
             new FileAccess(1, 16 << 20, 17 << 20),
+            0,
             true,
             () -> {
               throw new IllegalStateException("closed");
@@ -157,7 +158,7 @@ final class KernelPageCacheTrackerTest {
     read(tracker, new FileAccess(1, 8 * PAGE, 9 * PAGE));
     CompletionStage<Thread> completer =
         tracker
-            .trackCachedWrite(2, new FileAccess(1, 0, PAGE), false, () -> stored)
+            .trackCachedWrite(2, new FileAccess(1, 0, PAGE), 0, false, () -> stored)
             .thenApply(result -> Thread.currentThread());
     tracker.opened(2, false);
     read(tracker, new FileAccess(2, 0, PAGE));
@@ -173,16 +174,17 @@ final class KernelPageCacheTrackerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "0, 9, 0",
-    "1, 10, 1",
-    "12, 15, 12",
-    "0, 10, 10",
-    "5, 20, 20",
-    "5, 15, 10",
-    "0, 29, 20"
+    "0, 9, 0, 0",
+    "1, 10, 0, 1",
+    "12, 15, 0, 12",
+    "0, 10, 0, 10",
+    "5, 20, 10, 20",
+    "5, 20, 15, 10",
+    "5, 20, 20, 20",
+    "0, 29, 40, 20"
   })
-  void aPartlyWrittenLastPageIsLeftAloneBecauseItMayBeLocked(long from, long end, long newEnd) {
-    assertThat(new FileAccess(1, from, end).withoutPartialLastPage(10))
+  void aLastPageThatMayBeLockedIsLeftAlone(long from, long end, long oldSize, long newEnd) {
+    assertThat(new FileAccess(1, from, end).withoutLockedPage(10, oldSize))
         .isEqualTo(new FileAccess(1, from, newEnd));
   }
 
@@ -204,7 +206,7 @@ final class KernelPageCacheTrackerTest {
   private static CompletableFuture<Integer> write(
       KernelPageCacheTracker tracker, FileAccess access) {
     return tracker
-        .trackCachedWrite(2, access, true, () -> CompletableFuture.completedFuture(0))
+        .trackCachedWrite(2, access, 0, true, () -> CompletableFuture.completedFuture(0))
         .toCompletableFuture();
   }
 
@@ -222,7 +224,7 @@ final class KernelPageCacheTrackerTest {
     for (int mib = 0; mib <= 16; mib++) {
       CompletionStage<Integer> stored = CompletableFuture.completedFuture(mib);
       FileAccess access = new FileAccess(1, (long) mib << 20, (mib + 1L) << 20);
-      writes.add(tracker.trackCachedWrite(inode, access, true, () -> stored));
+      writes.add(tracker.trackCachedWrite(inode, access, 0, true, () -> stored));
     }
     return writes.getLast().toCompletableFuture();
   }
