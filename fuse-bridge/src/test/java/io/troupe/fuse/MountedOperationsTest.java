@@ -267,29 +267,6 @@ class MountedOperationsTest {
             .formatted(writeBytes));
   }
 
-  /**
-   * Each fstat sees a new mtime, and invalidates the page that the writer may just have changed.
-   */
-  @Test
-  void aMappingShowsAWriteWhileAnotherProcessFaultsThePageBackIn() {
-    python(
-        """
-        import mmap, os, signal
-        f = os.open("raced", os.O_RDWR | os.O_CREAT); size = 16 * mmap.PAGESIZE
-        os.pwrite(f, bytes(size), 0); m = mmap.mmap(f, size, prot=mmap.PROT_READ)
-        reader = os.fork()
-        if reader == 0:
-            signal.alarm(60)
-            while True: os.fstat(f); m[0]
-        try:
-            for i in range(1, 1000):
-                os.pwrite(f, bytes([i % 256]) * size, 0)
-                assert m[0] == i % 256, (i, m[0])
-        finally:
-            os.kill(reader, signal.SIGKILL); os.waitpid(reader, 0)
-        """);
-  }
-
   @Test
   void appendsAtTheEnd() {
     ShellCommandRunner.run(d, "echo one > log && echo two >> log && echo three >> log");

@@ -63,7 +63,9 @@ final class FuseWriteHandler implements FuseOpcodeHandler {
         new FileAccess(r.pid(), offset, offset + FuseWriteRequest.size(m, r.body()));
     // Where a new mtime makes the kernel drop the pages, evicting them earlier costs nothing.
     boolean evicts = session.cachePolicy().dropChangedPages();
-    long oldSize = session.attributes().last(r.nodeId()).map(Attributes::sizeBytes).orElse(0L);
+    // A file of unknown size may end in the last page.
+    long oldSize =
+        session.attributes().last(r.nodeId()).map(Attributes::sizeBytes).orElse(access.end() - 1);
     return pages.trackCachedWrite(r.nodeId(), access, oldSize, evicts, write);
   }
 
