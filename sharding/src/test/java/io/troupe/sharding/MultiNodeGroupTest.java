@@ -13,6 +13,7 @@ import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupRanges;
+import io.troupe.lsm.group.ProposalException;
 import io.troupe.lsm.group.ReplicationGroupId;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.group.GroupLeadershipTerm;
@@ -331,7 +332,11 @@ final class MultiNodeGroupTest {
       assertThat(propose(master, "b", "b", new MasterEpoch(another)))
           .failsWithin(ClusterNodeFixture.LIMIT)
           .withThrowableOfType(ExecutionException.class)
-          .withMessageContaining("not served under epoch " + another);
+          .withMessageContaining("not served under epoch " + another)
+          .havingCause()
+          .isInstanceOfSatisfying(
+              ProposalException.class,
+              e -> assertThat(e.kind()).isEqualTo(ProposalException.Kind.NOT_MASTER));
     }
     assertThat(contents(master)).isEmpty();
   }

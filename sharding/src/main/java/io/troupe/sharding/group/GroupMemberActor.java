@@ -12,6 +12,7 @@ import io.troupe.lease.LeaseNodeActor;
 import io.troupe.lsm.group.CatchUpProgress;
 import io.troupe.lsm.group.GroupMemberOutputListener;
 import io.troupe.lsm.group.GroupMemberStorageLifecycle;
+import io.troupe.lsm.group.ProposalException;
 import io.troupe.lsm.group.ReplicationGroupBackingStore;
 import io.troupe.lsm.group.ReplicationGroupMember;
 import io.troupe.lsm.group.ReplicationGroupMessage;
@@ -464,7 +465,8 @@ final class GroupMemberActor {
     CompletableFuture<Long> done = proposal.done();
     if (a == null || !proposal.epoch().equals(lease.mastership().epoch())) {
       done.completeExceptionally(
-          new IllegalStateException(
+          new ProposalException(
+              ProposalException.Kind.NOT_MASTER,
               spec.id()
                   + " is not served under epoch "
                   + proposal.epoch().number()

@@ -162,7 +162,9 @@ public final class ReplicationGroupHandle implements ReplicationGroup {
             proposal
                 .done()
                 .completeExceptionally(
-                    new IllegalStateException("this node has left the replication group " + id)));
+                    new ProposalException(
+                        ProposalException.Kind.UNKNOWN,
+                        "this node has left the replication group " + id)));
   }
 
   @Override
