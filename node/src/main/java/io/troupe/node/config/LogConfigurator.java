@@ -27,6 +27,7 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     if (System.getProperty(ClassicConstants.CONFIG_FILE_PROPERTY) != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
+    log.addTurboFilter(new RecoverableErrorFilter());
     Logger root = log.getLogger(Logger.ROOT_LOGGER_NAME);
     root.addAppender(standardError(log));
     root.setLevel(Level.toLevel(System.getProperty("troupe.log.root"), Level.WARN));
@@ -36,7 +37,7 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     // anyway.
     log.getLogger("org.apache.pekko.cluster.sharding.ShardRegion").setLevel(Level.ERROR);
     // It warns of every attempt that the other nodes did not confirm in time, which is normal when
-    // several nodes start together. Repeated failures are still logged as errors.
+    // several nodes start together. Repeated failures are still logged.
     log.getLogger("org.apache.pekko.cluster.sharding.DDataShardCoordinator").setLevel(Level.ERROR);
     // It warns of connections that close because the peer or this process stops. The components
     // that use a connection report the failure themselves.
