@@ -8,9 +8,13 @@ import java.lang.foreign.ValueLayout;
  * The arithmetic of RAID6 in GF(256), as in H. Peter Anvin, "The mathematics of RAID-6". With data
  * shards D(0) to D(K-1), shard K is P, the sum of all D(i), and shard K+1 is Q, the sum of all 2^i
  * D(i). All buffers have the same size, a multiple of eight bytes.
+ *
+ * <p>The loops work on chunks that are copied into arrays. Accessing a segment word by word is fast
+ * only in optimized code, and a new, busy process can wait half a minute for that.
  */
 final class Parity {
   private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED;
+  private static final int CHUNK_WORDS = 512;
   private static final int POLYNOMIAL = 0x11d;
   private static final int ORDER = 255;
   private static final long HIGH_BITS = 0x8080808080808080L;
@@ -24,6 +28,11 @@ final class Parity {
       LOGARITHMS[x] = i;
       x = x < 0x80 ? x << 1 : (x << 1) ^ POLYNOMIAL;
     }
+  }
+
+  private interface ChunkUpdate {
+    /** Changes the first {@code count} words, which begin at this byte offset of their buffer. */
+    void apply(long offset, long[] words, int count);
   }
 
   private Parity() {}
@@ -50,7 +59,10 @@ final class Parity {
       syndrome(code, shards, p, missing, shards[y]);
       syndrome(code, shards, p + 1, missing, shards[x]);
       int divisor = LOGARITHMS[POWERS[x] ^ POWERS[y]];
-      combine(shards[x], -divisor, shards[y], y - divisor);
+      // D(x) = (Q / 2^y + P) * 2^y / (2^x + 2^y), where P and Q are the syndromes.
+      scale(shards[x], -y);
+      add(shards[x], shards[y]);
+      scale(shards[x], y - divisor);
       add(shards[y], shards[x]);
     } else if (missing != 0 && (good & (1 << p)) != 0) {
       syndrome(code, shards, p, missing, shards[x]);
@@ -96,39 +108,52 @@ final class Parity {
   }
 
   private static void add(MemorySegment into, MemorySegment other) {
-    for (int i = 0, words = (int) (into.byteSize() / Long.BYTES); i < words; i++) {
-      into.setAtIndex(WORD, i, into.getAtIndex(WORD, i) ^ other.getAtIndex(WORD, i));
-    }
+    long[] terms = new long[CHUNK_WORDS];
+    update(
+        into,
+        (offset, words, count) -> {
+          MemorySegment.copy(other, WORD, offset, terms, 0, count);
+          for (int i = 0; i < count; i++) {
+            words[i] ^= terms[i];
+          }
+        });
   }
 
   private static void timesTwo(MemorySegment bytes) {
-    for (int i = 0, words = (int) (bytes.byteSize() / Long.BYTES); i < words; i++) {
-      long word = bytes.getAtIndex(WORD, i);
-      long high = word & HIGH_BITS;
-      bytes.setAtIndex(WORD, i, ((word ^ high) << 1) ^ (((high << 1) - (high >>> 7)) & REDUCTION));
-    }
+    update(
+        bytes,
+        (_, words, count) -> {
+          for (int i = 0; i < count; i++) {
+            long high = words[i] & HIGH_BITS;
+            words[i] = ((words[i] ^ high) << 1) ^ (((high << 1) - (high >>> 7)) & REDUCTION);
+          }
+        });
   }
 
   /** Multiplies by a power of two. */
   private static void scale(MemorySegment bytes, int exponent) {
     byte[] products = products(exponent);
-    for (int i = 0, size = (int) bytes.byteSize(); i < size; i++) {
-      bytes.set(ValueLayout.JAVA_BYTE, i, products[bytes.get(ValueLayout.JAVA_BYTE, i) & 0xff]);
-    }
+    update(
+        bytes,
+        (_, words, count) -> {
+          for (int i = 0; i < count; i++) {
+            long word = words[i];
+            long product = 0;
+            for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
+              product |= (products[(int) (word >>> shift) & 0xff] & 0xffL) << shift;
+            }
+            words[i] = product;
+          }
+        });
   }
 
-  /** Replaces the first buffer with the sum of both, each multiplied by a power of two. */
-  private static void combine(
-      MemorySegment into, int exponent, MemorySegment other, int otherExponent) {
-    byte[] first = products(exponent);
-    byte[] second = products(otherExponent);
-    for (int i = 0, size = (int) into.byteSize(); i < size; i++) {
-      into.set(
-          ValueLayout.JAVA_BYTE,
-          i,
-          (byte)
-              (first[into.get(ValueLayout.JAVA_BYTE, i) & 0xff]
-                  ^ second[other.get(ValueLayout.JAVA_BYTE, i) & 0xff]));
+  private static void update(MemorySegment bytes, ChunkUpdate update) {
+    long[] words = new long[CHUNK_WORDS];
+    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_WORDS * Long.BYTES) {
+      int count = (int) Math.min(CHUNK_WORDS, (bytes.byteSize() - offset) / Long.BYTES);
+      MemorySegment.copy(bytes, WORD, offset, words, 0, count);
+      update.apply(offset, words, count);
+      MemorySegment.copy(words, 0, bytes, WORD, offset, count);
     }
   }
 

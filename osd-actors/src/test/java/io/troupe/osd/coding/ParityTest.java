@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class ParityTest {
-  /** Several words, and enough bytes for most values. */
-  private static final int BYTES = 1032;
+  /** Two whole chunks, and part of a third. */
+  private static final int BYTES = 2 * 4096 + 1032;
 
   static Stream<ErasureCode> codes() {
     return IntStream.rangeClosed(2, ErasureCode.MAX_DATA_SHARDS)
