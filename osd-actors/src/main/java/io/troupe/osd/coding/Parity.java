@@ -9,12 +9,12 @@ import java.lang.foreign.ValueLayout;
  * shards D(0) to D(K-1), shard K is P, the sum of all D(i), and shard K+1 is Q, the sum of all 2^i
  * D(i). All buffers have the same size, a multiple of eight bytes.
  *
- * <p>The loops work on chunks that are copied into arrays. Accessing a segment word by word is fast
- * only in optimized code, and a new, busy process can wait half a minute for that.
+ * <p>The loops work on batches of words that are copied into arrays. Accessing a segment word by
+ * word is fast only in optimized code, and a new, busy process can wait half a minute for that.
  */
 final class Parity {
   private static final ValueLayout.OfLong WORD = ValueLayout.JAVA_LONG_UNALIGNED;
-  private static final int CHUNK_WORDS = 512;
+  private static final int BATCH_WORDS = 512;
   private static final int POLYNOMIAL = 0x11d;
   private static final int ORDER = 255;
   private static final long HIGH_BITS = 0x8080808080808080L;
@@ -30,7 +30,7 @@ final class Parity {
     }
   }
 
-  private interface ChunkUpdate {
+  private interface BatchUpdate {
     /** Changes the first {@code count} words, which begin at this byte offset of their buffer. */
     void apply(long offset, long[] words, int count);
   }
@@ -59,7 +59,7 @@ final class Parity {
       syndrome(code, shards, p, missing, shards[y]);
       syndrome(code, shards, p + 1, missing, shards[x]);
       int divisor = LOGARITHMS[POWERS[x] ^ POWERS[y]];
-      // D(x) = (Q / 2^y + P) * 2^y / (2^x + 2^y), where P and Q are the syndromes.
+      // D(x) = (Q' / 2^y + P') * 2^y / (2^x + 2^y), where P' and Q' are the syndromes.
       scale(shards[x], -y);
       add(shards[x], shards[y]);
       scale(shards[x], y - divisor);
@@ -108,7 +108,7 @@ final class Parity {
   }
 
   private static void add(MemorySegment into, MemorySegment other) {
-    long[] terms = new long[CHUNK_WORDS];
+    long[] terms = new long[BATCH_WORDS];
     update(
         into,
         (offset, words, count) -> {
@@ -147,10 +147,10 @@ final class Parity {
         });
   }
 
-  private static void update(MemorySegment bytes, ChunkUpdate update) {
-    long[] words = new long[CHUNK_WORDS];
-    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_WORDS * Long.BYTES) {
-      int count = (int) Math.min(CHUNK_WORDS, (bytes.byteSize() - offset) / Long.BYTES);
+  private static void update(MemorySegment bytes, BatchUpdate update) {
+    long[] words = new long[BATCH_WORDS];
+    for (long offset = 0; offset < bytes.byteSize(); offset += BATCH_WORDS * Long.BYTES) {
+      int count = (int) Math.min(BATCH_WORDS, (bytes.byteSize() - offset) / Long.BYTES);
       MemorySegment.copy(bytes, WORD, offset, words, 0, count);
       update.apply(offset, words, count);
       MemorySegment.copy(words, 0, bytes, WORD, offset, count);

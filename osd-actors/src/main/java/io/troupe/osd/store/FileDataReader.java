@@ -66,8 +66,9 @@ public final class FileDataReader {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment block = arena.allocate(BLOCK);
       objects.blocks().read(object, map, last, 1, block);
+      byte[] bytes = block.toArray(ValueLayout.JAVA_BYTE);
       int n = BLOCK;
-      while (n > 0 && block.get(ValueLayout.JAVA_BYTE, n - 1) == 0) {
+      while (n > 0 && bytes[n - 1] == 0) {
         n--;
       }
       return Math.max(from, last * BLOCK + n);

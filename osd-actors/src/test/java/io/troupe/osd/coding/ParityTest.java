@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class ParityTest {
-  /** Two whole chunks, and part of a third. */
+  /** Two whole batches, and part of a third. */
   private static final int BYTES = 2 * 4096 + 1032;
 
   static Stream<ErasureCode> codes() {
