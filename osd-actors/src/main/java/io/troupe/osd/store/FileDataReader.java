@@ -67,11 +67,7 @@ public final class FileDataReader {
       MemorySegment block = arena.allocate(BLOCK);
       objects.blocks().read(object, map, last, 1, block);
       byte[] bytes = block.toArray(ValueLayout.JAVA_BYTE);
-      int n = BLOCK;
-      while (n > 0 && bytes[n - 1] == 0) {
-        n--;
-      }
-      return Math.max(from, last * BLOCK + n);
+      return Math.max(from, last * BLOCK + InlineBlockCodec.trimTrailingZeros(bytes, BLOCK).length);
     } catch (ObjectStoreException e) {
       if (!e.isDamage()) {
         throw e;
