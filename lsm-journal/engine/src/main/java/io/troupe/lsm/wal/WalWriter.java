@@ -35,9 +35,10 @@ public final class WalWriter implements AutoCloseable {
 
   /**
    * The sync frequency is evaluated after this many syncs, or after {@link #SAMPLE_BYTES_FACTOR}
-   * times the byte threshold has been written.
+   * times the byte threshold has been written. Filling a segment takes hundreds of syncs, which a
+   * log with a few small commits would not win back.
    */
-  private static final int SAMPLE_SYNCS = 16;
+  private static final int SAMPLE_SYNCS = 256;
 
   private static final int SAMPLE_BYTES_FACTOR = 4;
 

@@ -21,12 +21,17 @@ class WalPreallocationModeTest {
 
   private void append(WalWriter wal, WalSegmentPool pool, int count, int syncEach)
       throws IOException {
+    append(wal, pool, count, syncEach, FRAME_BYTES);
+  }
+
+  private void append(WalWriter wal, WalSegmentPool pool, int count, int syncEach, int frameBytes)
+      throws IOException {
     for (int i = 1; i <= count; i++) {
-      byte[] operation = new byte[FRAME_BYTES - 52];
+      byte[] operation = new byte[frameBytes - 52];
       WriteBatchCodec.write(
           operation, 0, 0, LsmEntryType.PUT, new byte[1], new byte[operation.length - 12]);
       ByteBuffer frame = ByteBuffer.allocateDirect(2 * FRAME_BYTES);
-      wal.ensure(FRAME_BYTES);
+      wal.ensure(frameBytes);
       WalFormat.begin(frame, wal.salt(), ++last, wal.durable(), wal.start(), 1, 0);
       WalFormat.batch(frame, 1);
       frame.put(operation);
@@ -62,6 +67,19 @@ class WalPreallocationModeTest {
       assertThat(wal.segment()).isGreaterThan(15);
     }
     assertThat(readable()).isEqualTo(2_130);
+  }
+
+  @Test
+  void aFewSmallSyncsDoNotFillAnotherSegment() throws IOException {
+    int segmentBytes = 64 << 20;
+    try (var pool = new WalSegmentPool(disk, segmentBytes, 1);
+        var wal = new WalWriter(pool, new WalSegments(pool, segmentBytes, 0), 0)) {
+      append(wal, pool, 255, 1, 1_000);
+      assertThat(disk.list()).hasSize(1);
+
+      append(wal, pool, 1, 1, 1_000);
+      assertThat(disk.bytes(WalFormat.fileName(2))).hasSize(segmentBytes);
+    }
   }
 
   @Test
