@@ -28,7 +28,7 @@ final class AeronOsdLink implements OsdLink {
   /** The same after the OSD's process has exited. Its restart takes longer than this. */
   private static final long CLOSED_PORT_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Enlarged streams hold up to 96 MiB at each end, and grow again within a second. */
+  /** Enlarged streams hold up to 96 MiB at each end, and grow again within two seconds. */
   private static final long SHRINK_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(1);

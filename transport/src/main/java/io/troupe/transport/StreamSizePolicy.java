@@ -16,6 +16,9 @@ final class StreamSizePolicy {
 
   private static final long MAX_BUSY_BYTES = 4 << 20;
 
+  /** The bulk traffic in a period for which a short path needs the longest terms. */
+  private static final long FAST_BYTES = 16 << 20;
+
   /** A smaller gain is not worth a second pair of streams. */
   static final int MIN_GROWTH_FACTOR = 4;
 
@@ -24,12 +27,14 @@ final class StreamSizePolicy {
   private long periodStart;
   private long periodBytes;
   private long busyAt;
+  private long busySince;
+  private int usefulTerm = TermLengths.LIGHT;
   private long notBefore;
 
   StreamSizePolicy(long shrinkAfterNanos, long now) {
     this.shrinkAfterNanos = shrinkAfterNanos;
     this.periodStart = now;
-    this.busyAt = now - Math.max(shrinkAfterNanos, PERIOD_NANOS);
+    this.busyAt = now - Math.max(shrinkAfterNanos, 2 * PERIOD_NANOS);
     this.notBefore = now;
   }
 
@@ -42,8 +47,23 @@ final class StreamSizePolicy {
     periodBytes += bulkBytes;
     shortestRoundTripNanos = Math.clamp(roundTripNanos, 1, shortestRoundTripNanos);
     long capacity = TermLengths.LIGHT / 2 * (PERIOD_NANOS / shortestRoundTripNanos);
-    if (bulkBytes > 0 && periodBytes >= Math.clamp(capacity / 8, MIN_BUSY_BYTES, MAX_BUSY_BYTES)) {
-      busyAt = now;
+    long busyBytes = Math.clamp(capacity / 8, MIN_BUSY_BYTES, MAX_BUSY_BYTES);
+    if (bulkBytes > 0 && periodBytes >= busyBytes) {
+      onBusy(busyBytes < MAX_BUSY_BYTES, now);
+    }
+  }
+
+  private void onBusy(boolean isLongPath, long now) {
+    if (now - busyAt >= 2 * PERIOD_NANOS) {
+      busySince = now;
+      usefulTerm = TermLengths.LIGHT;
+    }
+    busyAt = now;
+    // On a long path, short terms limit the traffic, so it says nothing about the link's speed.
+    if (isLongPath || periodBytes >= FAST_BYTES) {
+      usefulTerm = TermLengths.MAX;
+    } else if (now - busySince >= PERIOD_NANOS) { // a fast link has had time to show its speed
+      usefulTerm = Math.max(usefulTerm, TermLengths.MEDIUM);
     }
   }
 
@@ -59,8 +79,9 @@ final class StreamSizePolicy {
     if (now - busyAt >= shrinkAfterNanos) {
       return Math.min(current, TermLengths.LIGHT);
     }
-    if (now - busyAt < PERIOD_NANOS && allowed >= MIN_GROWTH_FACTOR * current) {
-      return allowed;
+    int grown = Math.min(allowed, usefulTerm);
+    if (now - busyAt < PERIOD_NANOS && grown >= MIN_GROWTH_FACTOR * current) {
+      return grown;
     }
     return Math.min(current, Math.max(allowed, TermLengths.LIGHT));
   }

@@ -11,6 +11,12 @@ final class TermLengths {
   /** For lightly used connections. */
   static final int LIGHT = 256 << 10;
 
+  /**
+   * For busy connections on a short but slow path, whose congestion window it holds twice. They
+   * grow further only if {@link #MAX} is allowed.
+   */
+  static final int MEDIUM = 4 << 20;
+
   /** Holds a whole flow control window. Releases before 0.4 use no other length. */
   static final int MAX = 16 << 20;
 

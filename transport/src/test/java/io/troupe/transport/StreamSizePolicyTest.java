@@ -8,6 +8,7 @@ final class StreamSizePolicyTest {
   private static final long SECOND = 1_000_000_000;
   private static final long LAN = 200_000;
   private static final int LIGHT = TermLengths.LIGHT;
+  private static final int MEDIUM = TermLengths.MEDIUM;
   private static final int MAX = TermLengths.MAX;
 
   private final StreamSizePolicy policy = new StreamSizePolicy(15 * SECOND, 0);
@@ -28,8 +29,41 @@ final class StreamSizePolicyTest {
   }
 
   @Test
-  void shrinksWhenQuietOrAboveItsShare() {
+  void growsAtOnceForAFastStream() {
     policy.observe(8 << 20, LAN, 0);
+    assertThat(policy.wanted(LIGHT, MAX, 0)).isEqualTo(LIGHT);
+
+    policy.observe(8 << 20, LAN, SECOND / 10);
+    assertThat(policy.wanted(LIGHT, MAX, SECOND / 10)).isEqualTo(MAX);
+  }
+
+  @Test
+  void aSlowStreamGetsMediumTermsUntilItSpeedsUp() {
+    policy.observe(10 << 20, LAN, 0);
+    policy.observe(1 << 20, LAN, SECOND - 1);
+    assertThat(policy.wanted(LIGHT, MAX, SECOND - 1)).isEqualTo(LIGHT);
+
+    for (long now = SECOND; now < 30 * SECOND; now += SECOND) {
+      policy.observe(10 << 20, LAN, now);
+      assertThat(policy.wanted(LIGHT, MAX, now)).isEqualTo(MEDIUM);
+      assertThat(policy.wanted(MEDIUM, MAX, now)).isEqualTo(MEDIUM);
+    }
+
+    policy.observe(16 << 20, LAN, 30 * SECOND);
+    assertThat(policy.wanted(MEDIUM, MAX, 30 * SECOND)).isEqualTo(MAX);
+  }
+
+  @Test
+  void aBurstAfterAPauseDoesNotInheritTheEarlierSpeed() {
+    policy.observe(16 << 20, LAN, 0);
+    policy.observe(5 << 20, LAN, 20 * SECOND);
+
+    assertThat(policy.wanted(LIGHT, MAX, 20 * SECOND)).isEqualTo(LIGHT);
+  }
+
+  @Test
+  void shrinksWhenQuietOrAboveItsShare() {
+    policy.observe(16 << 20, LAN, 0);
 
     assertThat(policy.wanted(MAX, MAX / 2, 0)).isEqualTo(MAX / 2);
     assertThat(policy.wanted(MAX, 0, 0)).isEqualTo(LIGHT);
