@@ -109,7 +109,6 @@ class StoreCopyDiskFullTest {
       assertThat(engine.failure()).isEmpty();
       assertThat(engine.lastSequence()).isEqualTo(BATCHES + 1);
     }
-    disk.resize(LARGE_DISK_BYTES); // a new manifest is larger than this store's tiny reserve
     try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, options)) {
       assertThat(engine.lastSequence()).isEqualTo(BATCHES + 1);
     }

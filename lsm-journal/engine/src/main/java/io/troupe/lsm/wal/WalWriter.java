@@ -36,9 +36,10 @@ public final class WalWriter implements AutoCloseable {
   /**
    * The sync frequency is evaluated after this many syncs, or after {@link #SAMPLE_BYTES_FACTOR}
    * times the byte threshold has been written. Filling a segment takes hundreds of syncs, which a
-   * log with a few small commits would not win back.
+   * log with a few small commits would not win back. A segment with fewer pages is cheaper to fill,
+   * so its page count applies instead.
    */
-  private static final int SAMPLE_SYNCS = 256;
+  private static final int MAX_SAMPLE_SYNCS = 256;
 
   private static final int SAMPLE_BYTES_FACTOR = 4;
 
@@ -54,6 +55,7 @@ public final class WalWriter implements AutoCloseable {
   private long written;
   private volatile long durable; // written by one thread
   private final int frequentSyncBytes;
+  private final int sampleSyncs;
   private int syncs; // in the current sample
   private long bytes; // in the current sample
   private boolean changed;
@@ -71,6 +73,7 @@ public final class WalWriter implements AutoCloseable {
     this.segment = pool.take();
     this.end = segment.bytes() - SEAL_BYTES;
     this.frequentSyncBytes = Math.min(FREQUENT_SYNC_BYTES, end / (2 * SAMPLE_BYTES_FACTOR));
+    this.sampleSyncs = Math.min(MAX_SAMPLE_SYNCS, segment.bytes() / PAGE_BYTES);
     this.written = lastSequence;
     this.durable = lastSequence;
     this.start = lastSequence + 1;
@@ -156,7 +159,7 @@ public final class WalWriter implements AutoCloseable {
 
   /** Makes all that was appended durable. */
   public void force() throws IOException {
-    if (durable < written && ++syncs >= SAMPLE_SYNCS) {
+    if (durable < written && ++syncs >= sampleSyncs) {
       updateSyncFrequency();
     }
     sync();

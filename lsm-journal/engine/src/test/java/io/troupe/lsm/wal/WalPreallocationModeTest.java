@@ -9,6 +9,8 @@ import io.troupe.lsm.entry.LsmEntryType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how the sync frequency selects zero-filled or fallocated segments. */
 class WalPreallocationModeTest {
@@ -69,12 +71,13 @@ class WalPreallocationModeTest {
     assertThat(readable()).isEqualTo(2_130);
   }
 
-  @Test
-  void aFewSmallSyncsDoNotFillAnotherSegment() throws IOException {
-    int segmentBytes = 64 << 20;
+  /** The crash and fault simulations rely on the smallest segments to reach a prepared one. */
+  @ParameterizedTest
+  @CsvSource({"65536, 16", "1048576, 256", "67108864, 256"})
+  void aFewSmallSyncsDoNotFillAnotherSegment(int segmentBytes, int syncs) throws IOException {
     try (var pool = new WalSegmentPool(disk, segmentBytes, 1);
         var wal = new WalWriter(pool, new WalSegments(pool, segmentBytes, 0), 0)) {
-      append(wal, pool, 255, 1, 1_000);
+      append(wal, pool, syncs - 1, 1, 1_000);
       assertThat(disk.list()).hasSize(1);
 
       append(wal, pool, 1, 1, 1_000);
