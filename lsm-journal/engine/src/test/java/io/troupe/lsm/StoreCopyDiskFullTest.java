@@ -109,6 +109,7 @@ class StoreCopyDiskFullTest {
       assertThat(engine.failure()).isEmpty();
       assertThat(engine.lastSequence()).isEqualTo(BATCHES + 1);
     }
+    // The close has freed a prepared segment. This store's tiny reserve could not hold a manifest.
     try (LsmEngine engine = SingleThreadedEngineDriver.open(disk, options)) {
       assertThat(engine.lastSequence()).isEqualTo(BATCHES + 1);
     }
